@@ -13,18 +13,23 @@ module io.leasehold.structures {
     requires transitive io.leasehold.lease;
 
     exports io.leasehold.structures;
-    exports io.leasehold.structures.internal.backup to io.leasehold.replication, io.leasehold.tools;
-    exports io.leasehold.structures.internal.map to io.leasehold.replication;
-    exports io.leasehold.structures.internal.map.feed to io.leasehold.replication;
-    exports io.leasehold.structures.internal.replicated to io.leasehold.replication;
-    exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication, io.leasehold.tools;
+    exports io.leasehold.structures.internal.admin.backup to io.leasehold.replication, io.leasehold.tools;
+    exports io.leasehold.structures.internal.client.cluster to io.leasehold.replication;
+    exports io.leasehold.structures.internal.client.map.engine to io.leasehold.replication;
+    exports io.leasehold.structures.internal.client.map.replicated to io.leasehold.replication;
+    exports io.leasehold.structures.internal.node.cache to io.leasehold.replication;
+    exports io.leasehold.structures.internal.node.map to io.leasehold.replication;
+    exports io.leasehold.structures.internal.node.work to io.leasehold.replication;
+    exports io.leasehold.structures.internal.object to io.leasehold.replication;
+    exports io.leasehold.structures.internal.protocol.map to io.leasehold.replication;
+    exports io.leasehold.structures.internal.protocol.replication to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.retry to io.leasehold.replication;
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 
-    provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.provider.StructureProvider;
-    provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.sorted.SortedMapType,
-            io.leasehold.structures.internal.sorted.FencedMapType,
-            io.leasehold.structures.internal.sorted.GraphType,
-            io.leasehold.structures.internal.sorted.PriorityQueueType,
-            io.leasehold.structures.internal.work.WorkObjectType;
+    provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.node.provider.StructureProvider;
+    provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.object.SortedMapType,
+            io.leasehold.structures.internal.object.FencedMapType,
+            io.leasehold.structures.internal.object.GraphType,
+            io.leasehold.structures.internal.object.PriorityQueueType,
+            io.leasehold.structures.internal.node.work.WorkObjectType;
 }

@@ -30,13 +30,13 @@ final class ResidentFaultsTest {
 
     @Test
     void anIgnoredPolicyIsNoticed() {
-        assertDetects(PlantedFault.in(NODE + "call.Tenants.review", "mayCallUpdates", SKIPPED_AS_TRUE), ResidentEngineTest.class,
+        assertDetects(PlantedFault.in(NODE + "call.EngineAuthoriser.review", "mayCallUpdates", SKIPPED_AS_TRUE), ResidentEngineTest.class,
                 "theEngineFollowsAChangedPolicy", "a write without the right");
     }
 
     @Test
     void aCallAfterItsSessionIsNoticed() {
-        assertDetects(PlantedFault.in(NODE + "call.Tenants.end", "forEach", SKIPPED), ResidentEngineTest.class,
+        assertDetects(PlantedFault.in(NODE + "call.EngineAuthoriser.end", "forEach", SKIPPED), ResidentEngineTest.class,
                 "theEngineDoesNothingAfterTheSession", "Expecting empty");
     }
 

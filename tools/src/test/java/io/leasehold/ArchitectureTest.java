@@ -22,6 +22,9 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import io.leasehold.rdma.Tls;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -30,6 +33,7 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +54,8 @@ final class ArchitectureTest {
     private static final String TESTKIT = "io.leasehold.testkit";
     private static final String SHARED = "io.leasehold.rdma.internal.shared";
     private static final int PACKAGE_FILES_MAX = 62;
+    /// Of `lease` and `structures`. The crowded packages of `rdma-core` are those of 0.1.0.
+    private static final int INTERNAL_PACKAGE_FILES_MAX = 30;
     private static final int CYCLE_FILES_MAX = 10;
 
     /// What each module must at least show, so that a rule cannot pass on nothing. Raise it as the modules grow.
@@ -62,10 +68,13 @@ final class ArchitectureTest {
             "lease", List.of("time", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
                     "node.fabric", "node.grant", "node.call", "node.stream", "node", "client.control", "client.data", "client.call",
                     "client.session"),
-            "structures", List.of("retry", "memory", "value", "async", "events", "memory.leased", "handle", "replicated.protocol",
-                    "replicated", "type", "map.layout", "map.state", "map.resize", "map.resident", "map.feed", "map.managed",
-                    "map.partition", "map", "map.load", "map.view", "queue.layout",
-                    "queue", "bytes", "counter", "lock", "sorted", "work", "arena", "inventory", "backup", "provider"));
+            "structures", List.of("retry", "memory", "value", "events", "protocol.replication", "format.map", "format.queue", "format.work",
+                    "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map", "node.cache",
+                    "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle", "client.cluster",
+                    "client.type", "client.map.state", "client.map.resize", "client.map.events", "client.map.engine", "client.map.store",
+                    "client.map.partitioned", "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.queue",
+                    "client.bytes", "client.counter", "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory",
+                    "admin.backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
@@ -98,7 +107,8 @@ final class ArchitectureTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"lease, client, node", "lease, node, client", "structures, map, queue", "structures, queue, map"})
+    @CsvSource({"lease, client, node", "lease, node, client", "structures, client, node", "structures, node, client",
+        "structures, admin, node", "structures, *.map, *.queue", "structures, *.queue, *.map"})
     void neitherSideUsesTheOther(String module, String side, String other) {
         noClasses().that().resideInAPackage("io.leasehold." + module + ".internal." + side + "..")
                 .should().dependOnClassesThat().resideInAPackage("io.leasehold." + module + ".internal." + other + "..")
@@ -126,7 +136,32 @@ final class ArchitectureTest {
     void noPackageIsCrowded() {
         assertThat(CLASSES.stream().filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting())))
-                .allSatisfy((name, files) -> assertThat(files).as(name).isLessThanOrEqualTo(PACKAGE_FILES_MAX));
+                .allSatisfy((name, files) -> assertThat(files).as(name).isLessThanOrEqualTo(
+                        name.matches("io.leasehold.(lease|structures).internal.*") ? INTERNAL_PACKAGE_FILES_MAX : PACKAGE_FILES_MAX));
+    }
+
+    /// The compiler copies a constant into its users, so only the source shows that kind of use.
+    @ParameterizedTest
+    @CsvSource({"lease, internal/client, node", "lease, internal/node, client", "structures, internal/node, client|admin",
+        "structures, internal/format, node|client|admin", "structures, internal/protocol, node|client|admin",
+        "structures, internal/object, node|client|admin", "structures, (?!internal/node), node"})
+    void noImportCrossesTheWall(String module, String side, String others) throws IOException {
+        Path root = Path.of("..", module, "src/main/java/io/leasehold", module);
+        String forbidden = "import (static )?io.leasehold." + module + ".internal.(" + others + ")\\..*";
+        try (Stream<Path> tree = Files.walk(root)) {
+            assertThat(tree.filter(file -> root.relativize(file).toString().matches(side + ".*\\.java"))).isNotEmpty()
+                    .allSatisfy(file -> assertThat(Files.readAllLines(file)).filteredOn(line -> line.matches(forbidden))
+                            .as("imports of %s", file).isEmpty());
+        }
+    }
+
+    /// Both classes of each of these pairs are of 0.1.0, and keep their names.
+    @Test
+    void noTwoClassesHaveOneName() {
+        assertThat(CLASSES.stream().filter(type -> type.isTopLevelClass() && !isIn(type, TESTKIT)).map(JavaClass::getSimpleName)
+                .filter(name -> !name.endsWith("-info")).collect(Collectors.groupingBy(name -> name, Collectors.counting())))
+                .allSatisfy((name, classes) -> assertThat(classes).as(name).isEqualTo(
+                        Set.of("Backoff", "LeaseTerms", "Leftovers", "PendingConnection", "WorkQueues").contains(name) ? 2 : 1));
     }
 
     /// The files that use `file` and that it uses, directly or not. The sealed exceptions have to name each other, and do not count.

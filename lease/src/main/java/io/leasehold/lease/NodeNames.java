@@ -1,9 +1,9 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
-import io.leasehold.lease.internal.client.session.Identity;
 import io.leasehold.lease.internal.client.session.OneNode;
 import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Opens, leases and frees the heaps and named memory of one node, each by its [Identity]. Thread-safe.
+/// Opens, leases and frees the heaps and named memory of one node, each by its [TargetIdentity]. Thread-safe.
 ///
 /// A node without `Feature.IDENTITY` grants whatever lies at an address. There the client looks the name up again after each grant, before
 /// it uses the lease: if the name still means the same allocation, that existed throughout.
@@ -39,15 +39,15 @@ record NodeNames(SessionCore core) {
                 heap.created());
     }
 
-    private Identity identity(AccessPolicy.Kind kind, String name, long id, long offset, long lengthBytes) {
-        return new Identity(kind, name, core.epoch(), id, new Extent(new RemoteAddress(core.node(), offset), lengthBytes));
+    private TargetIdentity identity(AccessPolicy.Kind kind, String name, long id, long offset, long lengthBytes) {
+        return new TargetIdentity(kind, name, core.epoch(), id, new Extent(new RemoteAddress(core.node(), offset), lengthBytes));
     }
 
     /// Acquires all of `requests` in the allocation `within`, or none.
     ///
     /// @param wholeChunk whether each lease grows to the chunk of the heap that it lies in
     /// @throws NoSuchNameException if the allocation is gone
-    List<Lease> acquire(Identity within, List<LeaseRequest> requests, boolean wholeChunk) {
+    List<Lease> acquire(TargetIdentity within, List<LeaseRequest> requests, boolean wholeChunk) {
         requireThisEpoch(within);
         List<Lease> leases;
         try {
@@ -74,12 +74,12 @@ record NodeNames(SessionCore core) {
     }
 
     /// The caller of the allocation `target`, if the node offers calls.
-    Optional<Caller> caller(Identity target) {
+    Optional<Caller> caller(TargetIdentity target) {
         requireThisEpoch(target);
         return core.resumable().kept().caller(target.id());
     }
 
-    private void requireThisEpoch(Identity within) {
+    private void requireThisEpoch(TargetIdentity within) {
         if (within.epoch() != core.epoch()) {
             throw new NoSuchNameException("'" + within.name() + "' was opened at another node, or before node " + core.node()
                     + " restarted; the request changed nothing: open the name again");
@@ -89,11 +89,11 @@ record NodeNames(SessionCore core) {
     /// Asks the node whether the allocation still exists.
     ///
     /// @throws NoSuchNameException if it is gone
-    void requireExists(Identity identity) {
-        Identity now;
+    void requireExists(TargetIdentity identity) {
+        TargetIdentity now;
         try {
             now = identity.kind() == AccessPolicy.Kind.HEAP ? openHeap(identity.name(), 0, false).identity()
-                    : Identity.of(openNamed(identity.name(), 0, false));
+                    : TargetIdentity.of(openNamed(identity.name(), 0, false));
         } catch (NoSuchNameException e) {
             throw identity.gone(e);
         }
@@ -110,7 +110,7 @@ record NodeNames(SessionCore core) {
         core.call("rename " + from, core.checksIdentity() ? new ReplaceNamed(rename, lease.held.id()) : rename, Done.class);
     }
 
-    void destroyHeap(Identity heap) {
+    void destroyHeap(TargetIdentity heap) {
         core.call("destroy heap " + heap.name(), core.checksIdentity() ? new DestroyHeapById(heap.id()) : new DestroyHeap(heap.name()),
                 Done.class);
     }

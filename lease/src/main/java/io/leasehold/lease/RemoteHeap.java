@@ -3,9 +3,9 @@ package io.leasehold.lease;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.client.session.HeldSeal;
-import io.leasehold.lease.internal.client.session.Identity;
 import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.names.HeapSeal;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
@@ -52,18 +52,18 @@ public final class RemoteHeap {
 
     private final SessionCore core;
     private final String name;
-    private final Identity identity;
+    private final TargetIdentity identity;
     private final boolean created;
     /// Shared with the handles of its parts, which are destroyed with it.
     private final AtomicBoolean isDestroyed;
     /// The number of the [HeapWriter] that allocates and retires; 0 for none.
     private final long writer;
 
-    RemoteHeap(SessionCore core, Identity identity, boolean created) {
+    RemoteHeap(SessionCore core, TargetIdentity identity, boolean created) {
         this(core, identity, created, new AtomicBoolean(), 0);
     }
 
-    private RemoteHeap(SessionCore core, Identity identity, boolean created, AtomicBoolean isDestroyed, long writer) {
+    private RemoteHeap(SessionCore core, TargetIdentity identity, boolean created, AtomicBoolean isDestroyed, long writer) {
         this.writer = writer;
         this.isDestroyed = isDestroyed;
         this.core = core;
@@ -72,7 +72,7 @@ public final class RemoteHeap {
         name = identity.name();
     }
 
-    Identity identity() {
+    TargetIdentity identity() {
         return identity;
     }
 

@@ -1,6 +1,6 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.internal.client.session.Identity;
+import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -58,7 +58,7 @@ final class Resizing {
                 discard(unfinished);
             }
         }
-        return Identity.of(fresh).renamed(old.name()).handle(old.name(), false);
+        return TargetIdentity.of(fresh).renamed(old.name()).handle(old.name(), false);
     }
 
     private static void copy(Lease from, Lease to, long bytes) {

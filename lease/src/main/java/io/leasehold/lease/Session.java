@@ -5,13 +5,13 @@ import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.client.session.ClientListing;
 import io.leasehold.lease.internal.client.session.ClusterNodes;
 import io.leasehold.lease.internal.client.session.HeldLease;
-import io.leasehold.lease.internal.client.session.Identity;
 import io.leasehold.lease.internal.client.session.NameListing;
 import io.leasehold.lease.internal.client.session.OneNode;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionLife;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Roster;
@@ -327,7 +327,7 @@ public final class Session implements AutoCloseable {
     /// @throws OutOfBoundsException if the range lies outside it
     /// @throws IllegalArgumentException if the caller constructed `memory`
     public Lease acquire(NamedMemory memory, LeaseRequest request) {
-        Identity identity = Identity.of(memory);
+        TargetIdentity identity = TargetIdentity.of(memory);
         long start = request.address().offset() - memory.address().offset();
         if (request.address().node() != identity.node() || start < 0 || request.lengthBytes() > memory.lengthBytes() - start) {
             throw new OutOfBoundsException(request.lengthBytes() + " bytes at " + request.address() + " lie outside " + memory);
@@ -340,7 +340,7 @@ public final class Session implements AutoCloseable {
     /// @throws IllegalArgumentException if no session returned `memory`
     /// @throws NoSuchNameException if the node has restarted since
     public Optional<Caller> caller(NamedMemory memory) {
-        Identity identity = Identity.of(memory);
+        TargetIdentity identity = TargetIdentity.of(memory);
         return new NodeNames(nodes.at(identity.node())).caller(identity);
     }
 
@@ -513,7 +513,7 @@ public final class Session implements AutoCloseable {
     ///
     /// @param known by its users
     private static ClusterNames.Kind<NamedMemory> named(String known, long bytes) {
-        UnaryOperator<NamedMemory> called = memory -> Identity.of(memory).handle(known, memory.created());
+        UnaryOperator<NamedMemory> called = memory -> TargetIdentity.of(memory).handle(known, memory.created());
         return new ClusterNames.Kind<>("named memory", (part, local) -> called.apply(part.open(local)),
                 (part, local) -> called.apply(part.openOrCreate(local, bytes)), Session::freeNamed, false);
     }
@@ -549,7 +549,7 @@ public final class Session implements AutoCloseable {
         }
         ClusterNames.Place place = names.place(named(name, bytes), name);
         NamedMemory memory = on(place.node()).resize(place.local(), bytes);
-        return Identity.of(memory).handle(name, false);
+        return TargetIdentity.of(memory).handle(name, false);
     }
 
     /// What the nodes of this session have in use, by number; those that cannot be reached are left out. One control round trip a

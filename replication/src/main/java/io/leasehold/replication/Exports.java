@@ -4,14 +4,14 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.replication.raft.Export;
 import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.raft.Replica;
-import io.leasehold.replication.state.Catalogue;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,10 +22,10 @@ import java.util.concurrent.Executor;
 /// Serves the requests by which a dump copies a group. Thread-safe.
 ///
 /// @param threads for what may block, as a connection's thread must not
-record Exports(Guard guard, Executor threads) {
-    CompletableFuture<Response> begin(String principal, int group, Request.Export request, Proposer proposer, Catalogue catalogue) {
+record Exports(ReplicaAccessPolicy guard, Executor threads) {
+    CompletableFuture<Response> begin(String principal, int group, Request.Export request, Proposer proposer, CatalogueState catalogue) {
         if (request.slots().isEmpty()) {
-            return CompletableFuture.completedFuture(new Response(0, new Answer.Invalid("an export needs a structure")));
+            return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Invalid("an export needs a structure")));
         }
         List<Integer> slots = new ArrayList<>();
         List<Integer> destroyed = new ArrayList<>();
@@ -44,15 +44,15 @@ record Exports(Guard guard, Executor threads) {
             }
         }
         if (slots.isEmpty()) {
-            return CompletableFuture.completedFuture(new Response(0, new Answer.Missing("they were destroyed")));
+            return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Missing("they were destroyed")));
         }
         Export export = new Export(request.id(), principal, targets, slots, destroyed);
         // Once this entry is applied, the replica has all writes that were acknowledged before the request came.
         Command barrier = Command.repeatable(slots.getFirst(), new Operation.Count());
         return CompletableFuture.runAsync(() -> check(export), threads).thenCompose(_ -> proposer.propose(barrier, null, 0))
                 .thenApplyAsync(response -> switch (response.answer()) {
-                    case Answer.NotLeader _, Answer.Unsure _ -> response;
-                    default -> new Response(response.timeMicros(), new Answer.Value(proposer.replica().begin(export) ? 1 : 0));
+                    case NodeAnswer.NotLeader _, NodeAnswer.Unsure _ -> response;
+                    default -> new Response(response.timeMicros(), new NodeAnswer.Value(proposer.replica().begin(export) ? 1 : 0));
                 }, threads);
     }
 
@@ -60,7 +60,7 @@ record Exports(Guard guard, Executor threads) {
     CompletableFuture<Response> page(String principal, Request.Page request, Replica replica) {
         Export export = replica.lastExport();
         if (export == null || !export.isOf(request.export(), principal)) {
-            return CompletableFuture.completedFuture(new Response(0, new Answer.Missing("it knows of no such export")));
+            return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Missing("it knows of no such export")));
         }
         return CompletableFuture.supplyAsync(() -> {
             // The policy may have changed since.

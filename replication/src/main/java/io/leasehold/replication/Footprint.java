@@ -2,9 +2,9 @@ package io.leasehold.replication;
 
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -28,7 +28,7 @@ record Footprint(long memoryBytes, long pooledBytes) {
     UncheckedIOException tooSmall(long storedBytes, DataDirectory data, Peers peers) {
         Map<Integer, Long> elsewhere = peers.describeAll(peers.holders(Place.CATALOGUE.group())).values().stream().flatMap(Optional::stream)
                 .filter(status -> status.cluster() == data.identity().cluster()).flatMap(status -> status.replicas().stream())
-                .collect(Collectors.toMap(Answer.Progress::group, Answer.Progress::storedBytes, Math::max));
+                .collect(Collectors.toMap(NodeAnswer.Progress::group, NodeAnswer.Progress::storedBytes, Math::max));
         long bytes = Math.max(storedBytes, data.identity().groups().stream()
                 .mapToLong(group -> Math.max(GroupFiles.storedBytes(data.root(), group), elsewhere.getOrDefault(group, 0L))).sum());
         return DataDirectory.unusable(data.root(), new IOException("its replicas do not fit into " + memoryBytes / MEBIBYTE

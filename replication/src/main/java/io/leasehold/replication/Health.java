@@ -1,10 +1,10 @@
 package io.leasehold.replication;
 
 import com.google.common.primitives.Longs;
-import io.leasehold.replication.raft.Condition;
+import io.leasehold.replication.raft.NodeHealth;
+import io.leasehold.replication.raft.ReplicaProgress;
 import io.leasehold.replication.raft.Timeouts;
-import io.leasehold.replication.raft.Vitals;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -41,8 +41,8 @@ final class Health {
     private volatile long syncNanos;
     /// The shortest of the last syncs.
     private volatile long usualSyncNanos;
-    private volatile Condition condition = Condition.WELL;
-    private volatile Answer.Health report = Answer.Health.WELL;
+    private volatile NodeHealth condition = NodeHealth.WELL;
+    private volatile NodeAnswer.Health report = NodeAnswer.Health.WELL;
     // Only the disk's probe uses these.
     private final long[] lastSyncsNanos = new long[SLOW_SYNCS];
     private int slot;
@@ -78,11 +78,11 @@ final class Health {
         judgedNanos = clock.getAsLong();
     }
 
-    Condition condition() {
+    NodeHealth condition() {
         return condition;
     }
 
-    Answer.Health report() {
+    NodeAnswer.Health report() {
         return report;
     }
 
@@ -137,15 +137,15 @@ final class Health {
     /// @param clockTrouble what is wrong with the wall clock
     /// @param cannotCallOut whether members call this node, while most do not respond to it
     /// @throws IOException if Ratis has failed to store a term, which it only logs
-    void judge(List<Vitals> replicas, Optional<String> clockTrouble, boolean cannotCallOut) throws IOException {
+    void judge(List<ReplicaProgress> replicas, Optional<String> clockTrouble, boolean cannotCallOut) throws IOException {
         long nowNanos = clock.getAsLong();
         long step = Math.clamp(nowNanos - judgedNanos, 0, STEP_NANOS_MAX);
         judgedNanos = nowNanos;
         long limit = timeouts.stall().toNanos();
         long syncing = observe(disk, diskProbes.get(), step);
         Set<Integer> stalled = new TreeSet<>();
-        byGroup.keySet().retainAll(replicas.stream().map(Vitals::group).toList());
-        for (Vitals replica : replicas) {
+        byGroup.keySet().retainAll(replicas.stream().map(ReplicaProgress::group).toList());
+        for (ReplicaProgress replica : replicas) {
             Stalls stalls = byGroup.computeIfAbsent(replica.group(), _ -> new Stalls(new Stall(), new Stall(), new Stall()));
             syncing = Math.max(syncing, stalls.log.observe(replica.flushing() > replica.flushed(), replica.flushed(), step));
             if (stalls.applier.observe(replica.committed() > replica.applied(), replica.applied(), step) > limit) {
@@ -156,17 +156,17 @@ final class Health {
                 throw new IOException("could not write the term of group " + replica.group() + " to its file raft-meta; is the disk full?");
             }
         }
-        Condition now = new Condition(syncing > limit, observe(control, controlProbes.get(), step) > limit, stalled);
+        NodeHealth now = new NodeHealth(syncing > limit, observe(control, controlProbes.get(), step) > limit, stalled);
         List<String> damage = replicas.stream().flatMap(replica -> replica.damage().stream()).toList();
         List<String> remarks = remark(clockTrouble, calls.observe(cannotCallOut, 0, step) > limit);
         List<String> troubles = describe(now, Stream.concat(damage.stream(), remarks.stream()).toList());
         unsettledNanos = troubles.isEmpty() ? Math.max(0, unsettledNanos - step) : STALLS_TO_SETTLE * limit;
         if (!now.equals(condition)) {
-            LOG.log(now.equals(Condition.WELL) ? Level.INFO : Level.WARNING, "node " + node + (now.equals(Condition.WELL) ? " works again"
+            LOG.log(now.equals(NodeHealth.WELL) ? Level.INFO : Level.WARNING, "node " + node + (now.equals(NodeHealth.WELL) ? " works again"
                     : " leaves the lead to others: " + String.join("; ", troubles)));
         }
         condition = now;
-        report = new Answer.Health(troubles, unsettledNanos == 0, Math.max(syncing, syncNanos), damage.size(),
+        report = new NodeAnswer.Health(troubles, unsettledNanos == 0, Math.max(syncing, syncNanos), damage.size(),
                 replicas.stream().mapToLong(replica -> Math.max(0, replica.committed() - replica.applied())).sum());
     }
 
@@ -187,7 +187,7 @@ final class Health {
         return stall.observe(probes % 2 == 1, probes, stepNanos);
     }
 
-    private List<String> describe(Condition now, List<String> others) {
+    private List<String> describe(NodeHealth now, List<String> others) {
         String limit = timeouts.stall().toMillis() + " ms";
         List<String> troubles = new ArrayList<>(others);
         if (now.isDiskHung()) {

@@ -1,18 +1,18 @@
 package io.leasehold.replication;
 
-import static io.leasehold.structures.internal.replicated.protocol.LockRequest.target;
+import static io.leasehold.structures.internal.protocol.replication.LockRequest.target;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.replication.raft.Proposer;
-import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -23,7 +23,8 @@ import java.util.concurrent.Executor;
 ///
 /// @param grace how much longer the node grants no lock. It may have been restored from a backup that lacks a hold which still lasts.
 /// @param slow runs what would hold up the connection's thread
-record LockService(String principal, Guard guard, Proposer proposer, Catalogue catalogue, Duration grace, Executor slow) {
+record LockService(String principal, ReplicaAccessPolicy guard, Proposer proposer, CatalogueState catalogue, Duration grace,
+        Executor slow) {
     private static final int NAMES_MAX = 256;
     /// A client waits so long for a leader without running out of time. For a longer grace, it is told that the lock is taken.
     private static final Duration UNTOLD_GRACE_MAX = Duration.ofSeconds(6);
@@ -68,6 +69,6 @@ record LockService(String principal, Guard guard, Proposer proposer, Catalogue c
     private Response names(String from, int most) {
         List<String> page = catalogue.locks().names(from).filter(name -> guard.may(principal, target(name), false))
                 .limit(Math.clamp(most, 0, NAMES_MAX)).toList();
-        return new Response(0, new Answer.Data(new Encoder().list(page, Encoder::text).toBytes()));
+        return new Response(0, new NodeAnswer.Data(new Encoder().list(page, Encoder::text).toBytes()));
     }
 }

@@ -6,8 +6,8 @@ import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import io.leasehold.lease.Quota;
 import io.leasehold.replication.raft.Groups;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.Operation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -26,12 +26,12 @@ final class ReplicaQuotas {
     /// An empty replica has a root, a first subtable and a chunk.
     private static final long STRUCTURE_BYTES = 64 << 10;
 
-    private final Guard guard;
+    private final ReplicaAccessPolicy guard;
     private final Supplier<@Nullable Groups> groups;
     private final LoadingCache<String, AtomicLong> used;
 
     /// @param groups gives `null` until the node has joined its cluster
-    ReplicaQuotas(Guard guard, Supplier<@Nullable Groups> groups, LongSupplier clock) {
+    ReplicaQuotas(ReplicaAccessPolicy guard, Supplier<@Nullable Groups> groups, LongSupplier clock) {
         this.guard = guard;
         this.groups = groups;
         used = CacheBuilder.newBuilder().expireAfterWrite(FRESH).ticker(new Ticker() {

@@ -24,21 +24,21 @@ import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.raft.Activity;
+import io.leasehold.replication.raft.GroupContext;
 import io.leasehold.replication.raft.Groups;
-import io.leasehold.replication.raft.Surroundings;
 import io.leasehold.replication.raft.Timeouts;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.replication.stream.OutgoingStreams;
-import io.leasehold.structures.internal.backup.Salvage;
-import io.leasehold.structures.internal.backup.Spool;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.admin.backup.OfflineExporter;
+import io.leasehold.structures.internal.admin.backup.Spool;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -93,8 +93,8 @@ public final class ReplicationNode implements DurableNode {
     private final long graceEndNanos;
     private final DataDirectory data;
     private final ObjectHost objects;
-    private final Guard guard;
-    private final Provider provider;
+    private final ReplicaAccessPolicy guard;
+    private final ReplicationProvider provider;
     private final MemoryNode node;
     /// What has been opened, the last first.
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
@@ -105,12 +105,12 @@ public final class ReplicationNode implements DurableNode {
     private volatile boolean areSessionsClosed;
     private volatile @Nullable Tables tables;
     private volatile @Nullable Peers peers;
-    private volatile @Nullable Admission admission;
+    private volatile @Nullable ClusterBootstrap admission;
     private volatile @Nullable Groups groups;
     private volatile @Nullable Throwable failure;
 
     /// What [java.util.ServiceLoader] finds.
-    public static final class Starter implements Factory, Salvage {
+    public static final class Starter implements Factory, OfflineExporter {
         /// For the service loader.
         public Starter() {
         }
@@ -126,7 +126,7 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
-    private final class Served implements Provider.Host {
+    private final class Served implements ReplicationProvider.Host {
 
         @Override
         public @Nullable Groups groups() {
@@ -135,7 +135,7 @@ public final class ReplicationNode implements DurableNode {
 
         @Override
         public Response describe() {
-            Answer.Status status = status();
+            NodeAnswer.Status status = status();
             return new Response(clocks.ownMicros(), status);
         }
 
@@ -171,10 +171,10 @@ public final class ReplicationNode implements DurableNode {
         graceEndNanos = options.clock().getAsLong() + (data.identity().hasJoined() && !isEmbedded ? timeouts.lockGrace().toNanos() : 0);
         this.random = random;
         objects = ObjectHost.load(options.clock());
-        guard = new Guard(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
+        guard = new ReplicaAccessPolicy(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
                 tls.authenticates());
-        provider = new Provider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, new Served(), health,
-                options.clock());
+        provider = new ReplicationProvider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, new Served(),
+                health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(node::close);
@@ -236,13 +236,13 @@ public final class ReplicationNode implements DurableNode {
         others.bindTo(data.identity().cluster());
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
         Budget budget = node.ledger().budget();
-        Neighbours neighbours = new Neighbours(self, others, clocks, () -> Optional.ofNullable(groups), budget::storedRoom,
+        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), budget::storedRoom,
                 options.clock());
-        Admission admission = new Admission(data, client, members, members.isEmpty()
+        ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
         this.admission = admission;
-        Surroundings surroundings = new Surroundings(memory, objects, options.clock(), neighbours::majorityMicros, random,
+        GroupContext surroundings = new GroupContext(memory, objects, options.clock(), neighbours::majorityMicros, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
                 () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(),
                 neighbours::areAllCurrent, health::condition, activity, this::fail);
@@ -287,7 +287,7 @@ public final class ReplicationNode implements DurableNode {
                 Objects.requireNonNull(peers).layout().member(member).map(Layout.Member::address).stream()).toList();
     }
 
-    private Groups startGroups(Peers others, Surroundings surroundings) {
+    private Groups startGroups(Peers others, GroupContext surroundings) {
         Groups all = new Groups(data, others, surroundings);
         groups = all;
         all.start();
@@ -318,8 +318,8 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
-    private void keep(Admission admission, Neighbours neighbours, ClusterClient client, OutgoingStreams streams,
-            Surroundings surroundings) {
+    private void keep(ClusterBootstrap admission, PeerMonitor neighbours, ClusterClient client, OutgoingStreams streams,
+            GroupContext surroundings) {
         try {
             Announcer announcer = new Announcer(node);
             while (!data.identity().hasJoined()) {
@@ -329,7 +329,7 @@ public final class ReplicationNode implements DurableNode {
                 }
             }
             Groups all = Objects.requireNonNullElseGet(groups, () -> startGroups(client.peers(), surroundings));
-            Keeper keeper = new Keeper(data, all, admission, neighbours, client, health);
+            GroupReconciler keeper = new GroupReconciler(data, all, admission, neighbours, client, health);
             boolean isIdle = false;
             for (long round = 0; keeper.round(); round++) {
                 announcer.announce(client.peers().layout());
@@ -376,14 +376,14 @@ public final class ReplicationNode implements DurableNode {
         return footprint.limitBytes() - (memory == null ? 0 : memory.storedBytes());
     }
 
-    private Answer.Status status() {
+    private NodeAnswer.Status status() {
         Groups all = groups;
         Peers others = peers;
         if (all != null && others != null) {
             // The keeper learns it only in its next round, and a client that has just changed the members must see that.
             others.adopt(all.catalogue().layout());
         }
-        return new Answer.Status(data.identity().cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
+        return new NodeAnswer.Status(data.identity().cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
                 all == null ? List.of() : all.progress());
     }
 
@@ -407,7 +407,7 @@ public final class ReplicationNode implements DurableNode {
         Threads.daemon("leasehold-node-stop").start(this::close);
     }
 
-    private void stop(Thread keeper, Neighbours neighbours) {
+    private void stop(Thread keeper, PeerMonitor neighbours) {
         Uninterruptibles.joinUninterruptibly(keeper, KEEPER_TIMEOUT);
         Tables memory = tables;
         if (keeper.isAlive() && memory != null) {

@@ -15,17 +15,17 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.StoredGroup;
 import io.leasehold.replication.objects.ObjectHost;
-import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.Entry;
+import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.Image;
-import io.leasehold.replication.state.Machine;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.replication.state.Tables;
-import io.leasehold.structures.internal.backup.Salvage;
-import io.leasehold.structures.internal.backup.Spool;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.admin.backup.OfflineExporter;
+import io.leasehold.structures.internal.admin.backup.Spool;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.io.IOException;
 import java.io.Serial;
@@ -46,7 +46,8 @@ import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// One run of a [Salvage]. It replays one group after the other into a memory node that only this process reaches. Not thread-safe.
+/// Makes one run of an [OfflineExporter]. It replays one group after the other into a memory node that only this process reaches.
+/// Not thread-safe.
 ///
 /// A member does not store which of its entries are committed, and a follower learns that only after the client. All entries therefore
 /// count, as they would if this member became the leader.
@@ -63,9 +64,9 @@ final class StoppedMembers {
     private final Spool spool;
     private final Pacing pacing;
     private final InstantSource wallClock;
-    private final Catalogue catalogue = new Catalogue();
+    private final CatalogueState catalogue = new CatalogueState();
     private final Map<String, Structure> structures = new TreeMap<>();
-    private final List<Salvage.Age> ages = new ArrayList<>();
+    private final List<OfflineExporter.Age> ages = new ArrayList<>();
     /// When any of the members has last written a file, by its own clock.
     private Instant written = Instant.EPOCH;
 
@@ -82,7 +83,7 @@ final class StoppedMembers {
         this.wallClock = wallClock;
     }
 
-    Salvage.Findings read(List<Path> directories) throws IOException {
+    OfflineExporter.Findings read(List<Path> directories) throws IOException {
         List<DataDirectory> opened = new ArrayList<>();
         try (ObjectHost objects = ObjectHost.load(pacing.clock())) {
             Map<Integer, StoredGroup> newest = new TreeMap<>();
@@ -111,13 +112,13 @@ final class StoppedMembers {
         }
     }
 
-    private Salvage.Findings read(Map<Integer, StoredGroup> groups, ObjectHost objects) throws IOException {
+    private OfflineExporter.Findings read(Map<Integer, StoredGroup> groups, ObjectHost objects) throws IOException {
         StoredGroup names = groups.remove(Place.CATALOGUE.group());
         if (names == null) {
             throw new IOException("the node has not joined a cluster, and holds no data");
         }
         try (Ledger ledger = new Ledger(Budget.OF_PROCESS)) {
-            replay(Place.CATALOGUE.group(), names, new Machine(catalogue, ledger.payer("")));
+            replay(Place.CATALOGUE.group(), names, new GroupStateMachine(catalogue, ledger.payer("")));
         }
         catalogue.after("").filter(one -> isWanted.test(one.spec())).forEach(one -> structures.put(one.spec().name(), one));
         for (Map.Entry<Integer, StoredGroup> group : groups.entrySet()) {
@@ -134,7 +135,7 @@ final class StoppedMembers {
                         + catalogue.layout().holders(place.group()));
             }
         });
-        return new Salvage.Findings(List.copyOf(structures.values()), ages,
+        return new OfflineExporter.Findings(List.copyOf(structures.values()), ages,
                 names.flaw().or(() -> Optional.of("the node has not received the catalogue").filter(_ -> names.isEmpty())));
     }
 
@@ -166,7 +167,7 @@ final class StoppedMembers {
     }
 
     private void export(int group, StoredGroup stored, Structures contents, Payer payer) throws IOException {
-        Machine machine = new Machine(contents, payer);
+        GroupStateMachine machine = new GroupStateMachine(contents, payer);
         try {
             Instant time = replay(group, stored, machine);
             contents.slots().stream().sorted()
@@ -200,7 +201,7 @@ final class StoppedMembers {
     }
 
     /// Returns the time of the last entry.
-    private Instant replay(int group, StoredGroup stored, Machine machine) throws IOException {
+    private Instant replay(int group, StoredGroup stored, GroupStateMachine machine) throws IOException {
         stored.read(machine::load, logged -> {
             if (logged.hasStateMachineLogEntry()) {
                 Entry entry = Entry.decode(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
@@ -215,12 +216,12 @@ final class StoppedMembers {
 
     /// A log stays ahead after a wrong date. Files that are older than their last entry may as well come from a clock that was behind, and
     /// their time would then expire everything. So it counts only if this host's clock, too, says that the log lies in the future.
-    private Salvage.Age ageOf(int group, StoredGroup stored, Instant logged) {
+    private OfflineExporter.Age ageOf(int group, StoredGroup stored, Instant logged) {
         boolean isAheadOfFiles = logged.isAfter(written.plus(TOLERANCE));
         boolean isOutvoted = isAheadOfFiles && logged.isAfter(wallClock.instant().plus(TOLERANCE));
         String doubt = isOutvoted ? "its log says " + logged + ", so if this host's date is wrong, set it right and dump again"
                 : "its files say " + written + ", so entries may expire and jobs come that much late";
-        return new Salvage.Age(group, stored.node(), stored.last().getIndex(), isOutvoted ? written : logged,
+        return new OfflineExporter.Age(group, stored.node(), stored.last().getIndex(), isOutvoted ? written : logged,
                 Optional.of(doubt).filter(_ -> isAheadOfFiles));
     }
 }

@@ -32,7 +32,7 @@ final class Watchdog implements AutoCloseable {
 
     private final DataDirectory data;
     private final Supplier<Optional<Groups>> groups;
-    private final Neighbours neighbours;
+    private final PeerMonitor neighbours;
     private final Health health;
     private final Activity activity;
     private final Timeouts timeouts;
@@ -41,7 +41,7 @@ final class Watchdog implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private long syncRounds;
 
-    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, Neighbours neighbours, Health health, Timeouts timeouts,
+    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, PeerMonitor neighbours, Health health, Timeouts timeouts,
             LongSupplier clock, Activity activity, Consumer<Throwable> onFailure) {
         this.activity = activity;
         this.data = data;

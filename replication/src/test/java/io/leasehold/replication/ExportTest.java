@@ -15,14 +15,14 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
-import io.leasehold.structures.internal.backup.BackupClient;
-import io.leasehold.structures.internal.backup.Spool;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.admin.backup.BackupClient;
+import io.leasehold.structures.internal.admin.backup.Spool;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
 import io.leasehold.testkit.Await;
 import java.io.File;
 import java.io.IOException;
@@ -204,17 +204,18 @@ final class ExportTest {
             var map = filledMap(client, 1);
             File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.directory(0), 1)).toFile();
             ClusterClient raw = TestCluster.raw(client.session());
-            Function<Request.Body, Answer> ask = body -> raw.ask(1, body, raw.begin("asking")).response().answer();
+            Function<Request.Body, NodeAnswer> ask = body -> raw.ask(1, body, raw.begin("asking")).response().answer();
             int slot = Backups.of(client, TestCluster.LONG).find(List.of("map")).getFirst().places().getFirst().slot();
             assertThat(Stream.of(1, 1, 2).map(id -> ask.apply(new Request.Export(id, List.of(slot)))))
-                    .containsExactly(new Answer.Value(1), new Answer.Value(1), new Answer.Value(0));
+                    .containsExactly(new NodeAnswer.Value(1), new NodeAnswer.Value(1), new NodeAnswer.Value(0));
             ClusterClient other = TestCluster.raw(cluster.connect(SessionOptions.defaults().withPrincipal("other")).session());
-            assertThat(other.ask(1, new Request.Page(1, 0), other.begin("asking")).response().answer()).isInstanceOf(Answer.Missing.class);
+            assertThat(other.ask(1, new Request.Page(1, 0), other.begin("asking")).response().answer())
+                    .isInstanceOf(NodeAnswer.Missing.class);
             IntStream.range(0, 5).forEach(round -> map.putAll(entries(FILLING + round)));
 
             Await.until(TestCluster.LONG, "a snapshot", () -> snapshots.isDirectory() && snapshots.list().length > 0);
 
-            assertThat(ask.apply(new Request.Page(1, 0))).isEqualTo(new Answer.Missing("the dump reads too slowly"));
+            assertThat(ask.apply(new Request.Page(1, 0))).isEqualTo(new NodeAnswer.Missing("the dump reads too slowly"));
             assertThat(export(client, () -> { }, "map").get("map")).hasSameElementsAs(lines(FILLING + 4));
         }
     }

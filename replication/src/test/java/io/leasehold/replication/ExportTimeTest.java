@@ -9,10 +9,10 @@ import io.leasehold.lease.NodeSettings;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.internal.backup.BackupClient;
-import io.leasehold.structures.internal.backup.Salvage;
-import io.leasehold.structures.internal.backup.Spool;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.admin.backup.BackupClient;
+import io.leasehold.structures.internal.admin.backup.OfflineExporter;
+import io.leasehold.structures.internal.admin.backup.Spool;
+import io.leasehold.structures.internal.protocol.replication.Structure;
 import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -84,7 +84,8 @@ final class ExportTimeTest {
                     return;
                 }
             }
-            Salvage.Findings found = ServiceLoader.load(Salvage.class).findFirst().orElseThrow().read(List.of(data), _ -> true, spool);
+            OfflineExporter.Findings found = ServiceLoader.load(OfflineExporter.class).findFirst().orElseThrow()
+                    .read(List.of(data), _ -> true, spool);
             assertDueInAnHour(spool, found.structures());
         }
     }

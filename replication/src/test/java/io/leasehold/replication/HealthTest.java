@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.replication.raft.Condition;
+import io.leasehold.replication.raft.NodeHealth;
+import io.leasehold.replication.raft.ReplicaProgress;
 import io.leasehold.replication.raft.Timeouts;
-import io.leasehold.replication.raft.Vitals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,11 +21,11 @@ final class HealthTest {
     private long nanos;
     private final Health health = new Health(0, new Timeouts(Duration.ofMillis(500)), () -> nanos);
 
-    private static Vitals vitals(long flushing, long flushed, long committed, long applied) {
-        return new Vitals(1, flushing, flushed, committed, applied, true, List.of());
+    private static ReplicaProgress vitals(long flushing, long flushed, long committed, long applied) {
+        return new ReplicaProgress(1, flushing, flushed, committed, applied, true, List.of());
     }
 
-    private void pass(int rounds, LongFunction<Vitals> byRound) throws IOException {
+    private void pass(int rounds, LongFunction<ReplicaProgress> byRound) throws IOException {
         for (int round = 0; round < rounds; round++) {
             nanos += ROUND_NANOS;
             health.judge(List.of(byRound.apply(round)), Optional.empty(), false);
@@ -37,7 +37,7 @@ final class HealthTest {
         pass(100, round -> vitals(round + 9, round, 500, round));
         nanos += Duration.ofHours(1).toNanos();
         pass(2, _ -> vitals(108, 99, 500, 99));
-        assertThat(health.condition()).isEqualTo(Condition.WELL);
+        assertThat(health.condition()).isEqualTo(NodeHealth.WELL);
         assertThat(health.report().isSettled()).isTrue();
         assertThat(health.report().unappliedEntries()).isEqualTo(401);
     }
@@ -79,6 +79,6 @@ final class HealthTest {
 
     @Test
     void aTermThatIsNeverStoredEndsTheNode() {
-        assertThatThrownBy(() -> pass(100, _ -> new Vitals(1, 0, 0, 0, 0, false, List.of()))).hasMessageContaining("raft-meta");
+        assertThatThrownBy(() -> pass(100, _ -> new ReplicaProgress(1, 0, 0, 0, 0, false, List.of()))).hasMessageContaining("raft-meta");
     }
 }

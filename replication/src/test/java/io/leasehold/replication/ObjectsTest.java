@@ -30,18 +30,18 @@ import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.ReplicatedObject;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
-import io.leasehold.structures.internal.sorted.SortedOperation;
 import io.leasehold.testkit.Await;
 import java.io.File;
 import java.io.IOException;
@@ -162,12 +162,12 @@ final class ObjectsTest {
             client.memory("memory", 4 << 20).timeout(LONG).replicas(1).open().fetchAndAdd(0, 1);
             client.sortedMap("object", KeyOrder.INT, Codec.BYTES).timeout(LONG).replicas(1).open();
             Response first = sendOnce(client, "object", put);
-            assertThat(first.answer()).isInstanceOf(Answer.Data.class);
+            assertThat(first.answer()).isInstanceOf(NodeAnswer.Data.class);
             // Each entry advances the time that a response tells.
             assertThat(sendOnce(client, "object", put).encode()).isEqualTo(first.encode());
             written = sendOnce(client, "memory", write);
             assertThat(sendOnce(client, "memory", write)).isEqualTo(written);
-            assertThat(written.answer()).isEqualTo(new Answer.Value(0));
+            assertThat(written.answer()).isEqualTo(new NodeAnswer.Value(0));
         }
         try (Leasehold client = Leasehold.embedded(root)) {
             assertThat(sendOnce(client, "memory", write)).isEqualTo(written);

@@ -20,7 +20,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
-import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Relay;

@@ -24,12 +24,12 @@ import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.ReplicatedMemory;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
@@ -165,7 +165,7 @@ final class ReplicatedStructuresTest {
     private long entries() {
         Peers peers = TestCluster.raw(client.session()).peers();
         return IntStream.range(0, 3).boxed().flatMap(node -> peers.describe(node, LONG).orElseThrow().replicas().stream())
-                .collect(Collectors.toMap(Answer.Progress::group, Answer.Progress::applied, Math::max)).values().stream()
+                .collect(Collectors.toMap(NodeAnswer.Progress::group, NodeAnswer.Progress::applied, Math::max)).values().stream()
                 .mapToLong(Long::longValue).sum();
     }
 
@@ -267,7 +267,7 @@ final class ReplicatedStructuresTest {
         ClusterClient raw = TestCluster.raw(client.session());
         Place place = raw.onCatalogue(new Operation.Find("guarded"), raw.begin("test")).structure().orElseThrow().places().getFirst();
         ClusterClient.Reply reply = raw.ask(place.group(), new Request.Authorise(place.slot()), raw.begin("test"));
-        String name = ((Answer.Authority) reply.response().answer()).heap();
+        String name = ((NodeAnswer.Authority) reply.response().answer()).heap();
         for (String principal : List.of("", AccessPolicy.NODE_PRINCIPAL)) {
             SessionOptions options = SessionOptions.defaults().withPrincipal(principal);
             try (Session session = Session.connect(cluster.addresses().get(reply.node()), options)) {

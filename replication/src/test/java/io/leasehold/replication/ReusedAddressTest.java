@@ -10,7 +10,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
-import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import java.nio.file.Path;

@@ -22,11 +22,11 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
 import io.leasehold.testsupport.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,7 +129,7 @@ final class SecuredClusterTest {
                 OutgoingStreams fellow = streams(Tls.builder().certificate(member.certificate(), member.key()))) {
             assertThat(admin.call(0, request, TestCluster.LONG)).isNull();
             assertThatThrownBy(() -> anonymous.call(0, request, TestCluster.LONG)).isInstanceOf(NodeUnavailableException.class);
-            assertThat(Response.decode(fellow.call(0, request, TestCluster.LONG)).answer()).isInstanceOf(Answer.Status.class);
+            assertThat(Response.decode(fellow.call(0, request, TestCluster.LONG)).answer()).isInstanceOf(NodeAnswer.Status.class);
         }
     }
 

@@ -19,12 +19,12 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteHashMap;
-import io.leasehold.structures.internal.map.ReplicaReader;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.map.replicated.ReplicaReader;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
@@ -219,8 +219,8 @@ final class SickMemberTest {
             map(client, 1).put(0, new byte[1]);
             ClusterClient raw = TestCluster.raw(client.session());
             int slot = raw.onCatalogue(new Operation.Find("map"), raw.begin("test")).structure().orElseThrow().places().getFirst().slot();
-            Answer answer = raw.ask(GROUP, new Request.Authorise(slot), raw.begin("test")).response().answer();
-            assertThat(Duration.ofNanos(((Answer.Authority) answer).remainingNanos()))
+            NodeAnswer answer = raw.ask(GROUP, new Request.Authorise(slot), raw.begin("test")).response().answer();
+            assertThat(Duration.ofNanos(((NodeAnswer.Authority) answer).remainingNanos()))
                     .isBetween(Duration.ofSeconds(1), Duration.ofSeconds(28));
         }
     }

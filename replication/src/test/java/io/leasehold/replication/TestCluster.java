@@ -11,7 +11,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
-import io.leasehold.structures.internal.replicated.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;

@@ -12,8 +12,8 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteHashMap;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.WithRdmaDevice;
 import java.nio.file.Path;
@@ -81,6 +81,6 @@ final class VerbsReplicationTest {
 
     private static long applied(Peers peers, int node) {
         return peers.describe(node, LONG).orElseThrow().replicas().stream().filter(replica -> replica.group() == GROUP)
-                .mapToLong(Answer.Progress::applied).sum();
+                .mapToLong(NodeAnswer.Progress::applied).sum();
     }
 }

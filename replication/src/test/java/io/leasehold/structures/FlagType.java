@@ -2,18 +2,18 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
-import io.leasehold.structures.internal.handle.Calls;
-import io.leasehold.structures.internal.handle.Engine;
-import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.client.handle.Engine;
+import io.leasehold.structures.internal.client.handle.EngineRunner;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.memory.LeaseTerms;
+import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.HeapType;
+import io.leasehold.structures.internal.client.type.Heaps;
+import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
-import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import io.leasehold.structures.internal.type.Description;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.HeapType;
-import io.leasehold.structures.internal.type.Heaps;
-import io.leasehold.structures.internal.type.Opener;
 import java.util.List;
 
 /// A kind of structure that only the tests have: one word that can be raised. It shows all that a new kind has to bring.
@@ -39,7 +39,7 @@ record FlagType(String name, Root root) implements HeapType {
         }
     }
 
-    record Flag(Calls<Words> calls) implements Share.Store {
+    record Flag(EngineRunner<Words> calls) implements Share.Store {
         void raise() {
             calls.call(words -> words.setIfZero(Long.BYTES, 1));
         }

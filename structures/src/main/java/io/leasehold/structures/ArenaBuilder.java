@@ -4,20 +4,20 @@ import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.structures.internal.arena.FaultHandler;
-import io.leasehold.structures.internal.arena.Frames;
-import io.leasehold.structures.internal.arena.MappedFrames;
-import io.leasehold.structures.internal.arena.NamedStore;
-import io.leasehold.structures.internal.arena.Nodes;
-import io.leasehold.structures.internal.arena.PagedMemory;
-import io.leasehold.structures.internal.arena.Pages;
-import io.leasehold.structures.internal.arena.PrivateFrames;
-import io.leasehold.structures.internal.arena.ReplicatedStore;
-import io.leasehold.structures.internal.arena.Store;
-import io.leasehold.structures.internal.arena.TemporaryStore;
-import io.leasehold.structures.internal.inventory.Inventory;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.admin.inventory.Inventory;
+import io.leasehold.structures.internal.client.arena.ArenaSessions;
+import io.leasehold.structures.internal.client.arena.FaultHandler;
+import io.leasehold.structures.internal.client.arena.Frames;
+import io.leasehold.structures.internal.client.arena.MappedFrames;
+import io.leasehold.structures.internal.client.arena.NamedStore;
+import io.leasehold.structures.internal.client.arena.PagedMemory;
+import io.leasehold.structures.internal.client.arena.Pages;
+import io.leasehold.structures.internal.client.arena.PrivateFrames;
+import io.leasehold.structures.internal.client.arena.ReplicatedStore;
+import io.leasehold.structures.internal.client.arena.Store;
+import io.leasehold.structures.internal.client.arena.TemporaryStore;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -113,7 +113,7 @@ public final class ArenaBuilder {
         try {
             boolean isReplicated = name != null && (settings.replicas() > 0 || ReplicatedStore.exists(opener, name, settings.timeout()));
             Opener home = name == null || isReplicated ? opener : opener.home(AccessPolicy.Kind.NAMED, name, settings.timeout());
-            Nodes nodes = new Nodes(home.session(), settings.timeout(), opener.pacing());
+            ArenaSessions nodes = new ArenaSessions(home.session(), settings.timeout(), opener.pacing());
             Store<?> store = name == null ? new TemporaryStore(nodes)
                     : isReplicated ? ReplicatedStore.open(nodes, opener, name, settings)
                     : NamedStore.open(nodes, name, opener.pacing().random());

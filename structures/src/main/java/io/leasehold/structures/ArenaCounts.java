@@ -1,6 +1,6 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.arena.PagedMemory;
+import io.leasehold.structures.internal.client.arena.PagedMemory;
 
 /// What a [RemoteArena] holds at one moment, and what it has done since it was opened.
 public final class ArenaCounts {

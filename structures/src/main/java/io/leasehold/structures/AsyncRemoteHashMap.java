@@ -1,6 +1,6 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.async.AsyncWorkers;
+import io.leasehold.structures.internal.client.async.AsyncWorkers;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.queue.Blocking;
-import io.leasehold.structures.internal.queue.Taken;
+import io.leasehold.structures.internal.client.async.AsyncWorkers;
+import io.leasehold.structures.internal.client.queue.Blocking;
+import io.leasehold.structures.internal.client.queue.Taken;
 import io.leasehold.structures.internal.retry.Durations;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,15 +2,15 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.map.CacheType;
-import io.leasehold.structures.internal.map.MapStore;
-import io.leasehold.structures.internal.map.UnreplicatedMap;
-import io.leasehold.structures.internal.map.layout.CacheSettings;
-import io.leasehold.structures.internal.map.load.Loads;
-import io.leasehold.structures.internal.map.state.MapCodecs;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.CacheType;
+import io.leasehold.structures.internal.client.map.load.Loads;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.format.map.CacheSettings;
 import java.time.Duration;
 import java.util.Objects;
 

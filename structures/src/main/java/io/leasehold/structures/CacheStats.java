@@ -2,8 +2,8 @@ package io.leasehold.structures;
 
 import com.google.common.collect.Maps;
 import io.leasehold.rdma.internal.shared.InternalApi;
-import io.leasehold.structures.internal.map.CacheType;
-import io.leasehold.structures.internal.map.managed.Counts;
+import io.leasehold.structures.internal.client.map.CacheType;
+import io.leasehold.structures.internal.protocol.map.Counts;
 import java.util.Map;
 
 /// The statistics of a [RemoteCache], over all its clients. One-sided reads count once they are reported, after about 20 ms. A partition

@@ -6,8 +6,8 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.structures.internal.retry.Deadline;
 import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -46,7 +46,7 @@ final class Connection {
             return known;
         }
         // The first attempt counts too, since a silent node makes it take the whole timeout.
-        Deadline deadline = retry.start();
+        RetryDeadline deadline = retry.start();
         connecting.lock();
         try {
             if (session == null && deadline.isOver()) {

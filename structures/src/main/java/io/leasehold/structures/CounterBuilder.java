@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -4,17 +4,17 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.InternalApi;
-import io.leasehold.structures.internal.backup.Turn;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.MovePlan;
-import io.leasehold.structures.internal.replicated.Survey;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.admin.backup.Turn;
+import io.leasehold.structures.internal.admin.rebalance.MovePlan;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.Survey;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Collections;
@@ -75,7 +75,8 @@ public final class GroupMoves {
         Turn turn = new Turn(lock, lock::isHeldByCurrentThread, wait.length(),
                 () -> warnings.accept("waits for another command that changes the members"), e -> warnings.accept(alone + e.getMessage()));
         Request.Body probe = new Request.Propose(LockRequest.PROBE);
-        if (client.ask(Place.CATALOGUE.group(), probe, client.begin("reading the members")).response().answer() instanceof Answer.Data) {
+        if (client.ask(Place.CATALOGUE.group(), probe, client.begin("reading the members")).response()
+                .answer() instanceof NodeAnswer.Data) {
             Preconditions.checkState(turn.take(), "another command is still changing the members, and this one has changed nothing");
         } else {
             // Such a lock would keep its own node from being drained.
@@ -241,7 +242,7 @@ public final class GroupMoves {
     private void awaitArrival(int id, Set<Integer> leaders) {
         await("group " + id + " is still moving", survey -> survey.layout().group(id).map(group -> {
             int first = group.nodes().getFirst();
-            Map<Integer, Answer.Progress> replicas = survey.replicas(id);
+            Map<Integer, NodeAnswer.Progress> replicas = survey.replicas(id);
             boolean isLed = !leaders.contains(first) || replicas.values().stream().allMatch(replica -> replica.leader() == first);
             return !group.isMoving() && (!survey.allRespond(group.nodes()) || (isLed && group.nodes().containsAll(replicas.keySet())));
         }).orElse(true));
@@ -253,7 +254,7 @@ public final class GroupMoves {
     }
 
     private boolean holdsWithin(TimeLimit limit, Predicate<Survey> condition) {
-        Deadline deadline = limit.start(client.pacing(), "waiting for the members");
+        RetryDeadline deadline = limit.start(client.pacing(), "waiting for the members");
         while (!condition.test(Survey.of(client.peers()))) {
             if (deadline.isOver()) {
                 return false;

@@ -2,11 +2,11 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
-import io.leasehold.structures.internal.work.Element;
-import io.leasehold.structures.internal.work.WorkOperation;
-import io.leasehold.structures.internal.work.WorkResult;
-import io.leasehold.structures.internal.work.WorkShape;
-import io.leasehold.structures.internal.work.WorkStore;
+import io.leasehold.structures.internal.client.work.WorkStore;
+import io.leasehold.structures.internal.format.work.WorkShape;
+import io.leasehold.structures.internal.protocol.work.Element;
+import io.leasehold.structures.internal.protocol.work.WorkOperation;
+import io.leasehold.structures.internal.protocol.work.WorkResult;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,11 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.MapDriver;
-import io.leasehold.structures.internal.map.MapStore;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -50,52 +51,52 @@ public final class MapBatch<K, V> {
     ///
     /// @return its position
     public int get(K key) {
-        return add(key, Change.Kind.GET, null, 0);
+        return add(key, ChangeKind.GET, null, 0);
     }
 
     /// Adds [RemoteHashMap#put(Object, Object)]; [#value(int)] has what it returns.
     ///
     /// @return its position
     public int put(K key, V value) {
-        return add(key, Change.Kind.PUT, Objects.requireNonNull(value, "value"), lifeNanos);
+        return add(key, ChangeKind.PUT, Objects.requireNonNull(value, "value"), lifeNanos);
     }
 
     /// Adds [RemoteHashMap#set(Object, Object)], which is faster than [#put] as it does not read the value before.
     ///
     /// @return its position
     public int set(K key, V value) {
-        return add(key, Change.Kind.SET, Objects.requireNonNull(value, "value"), lifeNanos);
+        return add(key, ChangeKind.SET, Objects.requireNonNull(value, "value"), lifeNanos);
     }
 
     /// As [#set(Object, Object)], for a time.
     ///
     /// @param timeToLive 1 ms to [MapOptions#TIME_TO_LIVE_MAX], or zero for ever
     public int set(K key, V value, Duration timeToLive) {
-        return add(key, Change.Kind.SET, Objects.requireNonNull(value, "value"), MapOptions.lifeNanos(timeToLive));
+        return add(key, ChangeKind.SET, Objects.requireNonNull(value, "value"), MapOptions.lifeNanos(timeToLive));
     }
 
     /// Adds [RemoteHashMap#putIfAbsent(Object, Object)]; [#value(int)] has what it returns.
     ///
     /// @return its position
     public int putIfAbsent(K key, V value) {
-        return add(key, Change.Kind.PUT_IF_ABSENT, Objects.requireNonNull(value, "value"), lifeNanos);
+        return add(key, ChangeKind.PUT_IF_ABSENT, Objects.requireNonNull(value, "value"), lifeNanos);
     }
 
     /// Adds [RemoteHashMap#remove(Object)]; [#value(int)] has what it returns.
     ///
     /// @return its position
     public int remove(K key) {
-        return add(key, Change.Kind.REMOVE, null, 0);
+        return add(key, ChangeKind.REMOVE, null, 0);
     }
 
     /// Adds [RemoteHashMap#delete(Object)]; [#hasChanged(int)] has what it returns.
     ///
     /// @return its position
     public int delete(K key) {
-        return add(key, Change.Kind.DELETE, null, 0);
+        return add(key, ChangeKind.DELETE, null, 0);
     }
 
-    int add(K key, Change.Kind kind, @Nullable V value, long life) {
+    int add(K key, ChangeKind kind, @Nullable V value, long life) {
         if (wasExecuted) {
             throw new IllegalStateException("the batch was executed: clear it first");
         }
@@ -178,7 +179,7 @@ public final class MapBatch<K, V> {
     /// Forgets operations and answers.
     public void clear() {
         for (int i = 0; i < keys.size(); i++) {
-            changes.get(i).become(Change.Kind.GET, null, 0);
+            changes.get(i).become(ChangeKind.GET, null, 0);
         }
         keys.clear();
         wasExecuted = false;

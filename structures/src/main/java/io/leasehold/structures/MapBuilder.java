@@ -1,9 +1,9 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.structures.internal.map.MapType;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.client.map.MapType;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
 import java.time.Duration;
 import java.util.Objects;
 

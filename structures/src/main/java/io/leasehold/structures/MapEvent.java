@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.map.feed.Event;
-import io.leasehold.structures.internal.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import java.lang.foreign.MemorySegment;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +22,10 @@ public final class MapEvent<K, V> {
     /// A cache has removed an entry to make room.
     public static final String EVICTED = "evicted";
 
-    private final Event event;
+    private final ChangeEvent event;
     private final MapCodecs<K, V> codecs;
 
-    MapEvent(Event event, MapCodecs<K, V> codecs) {
+    MapEvent(ChangeEvent event, MapCodecs<K, V> codecs) {
         this.event = event;
         this.codecs = codecs;
     }
@@ -42,13 +42,13 @@ public final class MapEvent<K, V> {
 
     /// The value after the change; `null` if the entry is gone.
     public @Nullable V value() {
-        return event.type() == Event.Type.CREATED || event.type() == Event.Type.UPDATED
+        return event.type() == ChangeEvent.Type.CREATED || event.type() == ChangeEvent.Type.UPDATED
                 ? codecs.values().decode(MemorySegment.ofArray(event.value())) : null;
     }
 
     /// The value before the change; `null` if there was no entry.
     public @Nullable V previous() {
-        return event.type() == Event.Type.CREATED ? null : codecs.values().decode(MemorySegment.ofArray(event.previous()));
+        return event.type() == ChangeEvent.Type.CREATED ? null : codecs.values().decode(MemorySegment.ofArray(event.previous()));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.map.layout.HashBits;
-import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.format.map.HashBits;
+import io.leasehold.structures.internal.format.map.SubtableShape;
 import java.time.Duration;
 
 /// How a [RemoteHashMap] is opened; every value is checked when it is made, with a message that names it.

@@ -4,18 +4,18 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.lock.ClusterLocks;
-import io.leasehold.structures.internal.replicated.Checkups;
-import io.leasehold.structures.internal.replicated.ClusterClient;
-import io.leasehold.structures.internal.replicated.MovePlan;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.Survey;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.retry.Deadline;
+import io.leasehold.structures.internal.admin.rebalance.MovePlan;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.client.cluster.Survey;
+import io.leasehold.structures.internal.client.lock.ClusterLocks;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Comparator;
@@ -63,9 +63,9 @@ public final class Members {
 
     /// What a member says of its own disk and replicas. Immutable.
     public static final class Health {
-        private final Answer.Health said;
+        private final NodeAnswer.Health said;
 
-        private Health(Answer.Health said) {
+        private Health(NodeAnswer.Health said) {
             this.said = said;
         }
 
@@ -108,10 +108,10 @@ public final class Members {
     ///
     /// @throws NodeUnavailableException if no member responds within 2 s, or the cluster has not formed yet
     public List<Member> list() {
-        Deadline deadline = RECONNECT.start(client.pacing(), "listing the members");
+        RetryDeadline deadline = RECONNECT.start(client.pacing(), "listing the members");
         // A client that was idle through a restart begins to reconnect only now.
         return describe(client.peers(), new Retry(deadline.what(), TimeLimit.DEFAULT, client.pacing()).run(Retry.AT_MOST_ONCE, () -> {
-            Map<Integer, Optional<Answer.Status>> statuses = askAll();
+            Map<Integer, Optional<NodeAnswer.Status>> statuses = askAll();
             if (statuses.values().stream().allMatch(Optional::isEmpty) && !deadline.isOver()) {
                 throw NodeUnavailableException.of("no member responds", null);
             }
@@ -119,9 +119,9 @@ public final class Members {
         }));
     }
 
-    private Map<Integer, Optional<Answer.Status>> askAll() {
+    private Map<Integer, Optional<NodeAnswer.Status>> askAll() {
         Peers peers = client.peers();
-        Map<Integer, Optional<Answer.Status>> statuses = new HashMap<>();
+        Map<Integer, Optional<NodeAnswer.Status>> statuses = new HashMap<>();
         // The first responses tell of further members.
         for (List<Integer> nodes = peers.holders(0); !statuses.keySet().containsAll(nodes);
                 nodes = statuses.values().stream().allMatch(Optional::isEmpty) ? peers.known() : peers.holders(0)) {
@@ -131,25 +131,25 @@ public final class Members {
         return statuses;
     }
 
-    private List<Member> describe(Peers peers, Map<Integer, Optional<Answer.Status>> statuses) {
+    private List<Member> describe(Peers peers, Map<Integer, Optional<NodeAnswer.Status>> statuses) {
         if (peers.layout().members().isEmpty()) {
             throw NodeUnavailableException.of("no node that responds knows the members; the cluster forms when most of them run", null);
         }
         statuses.replaceAll((_, status) -> status.filter(known -> known.cluster() == peers.cluster()));
         Map<Integer, Long> applied = statuses.values().stream().flatMap(Optional::stream).flatMap(status -> status.replicas().stream())
-                .collect(Collectors.toMap(Answer.Progress::group, Answer.Progress::applied, Math::max));
+                .collect(Collectors.toMap(NodeAnswer.Progress::group, NodeAnswer.Progress::applied, Math::max));
         return peers.layout().members().stream().sorted(Comparator.comparingInt(Layout.Member::node))
                 .map(member -> describe(member, statuses.getOrDefault(member.node(), Optional.empty()), applied)).toList();
     }
 
-    private Member describe(Layout.Member member, Optional<Answer.Status> status, Map<Integer, Long> applied) {
+    private Member describe(Layout.Member member, Optional<NodeAnswer.Status> status, Map<Integer, Long> applied) {
         State state = member.isLeaving() ? State.LEAVING : member.isActive() ? State.ACTIVE : State.ADDED;
         List<Integer> suspended = status.flatMap(_ -> client.peers().support(member.node(), SUPPORT_TIMEOUT))
-                .map(Answer.Support::suspendedGroups).orElse(List.of());
+                .map(NodeAnswer.Support::suspendedGroups).orElse(List.of());
         List<Replica> replicas = status.stream().flatMap(known -> known.replicas().stream()).map(one -> new Replica(one.group(),
                 one.leader(), one.term(), applied.getOrDefault(one.group(), 0L) - one.applied(), one.storedBytes(), one.voters(),
                 suspended.contains(one.group()))).toList();
-        return new Member(member.node(), member.address(), state, status.isPresent(), status.map(Answer.Status::roomBytes).orElse(0L),
+        return new Member(member.node(), member.address(), state, status.isPresent(), status.map(NodeAnswer.Status::roomBytes).orElse(0L),
                 replicas);
     }
 
@@ -160,7 +160,7 @@ public final class Members {
         if (!client.peers().holders(0).contains(node)) {
             List<Member> _ = list();
         }
-        return client.peers().describe(node, SUPPORT_TIMEOUT).flatMap(_ -> Checkups.of(client.peers(), node, SUPPORT_TIMEOUT))
+        return client.peers().describe(node, SUPPORT_TIMEOUT).flatMap(_ -> HealthProbe.of(client.peers(), node, SUPPORT_TIMEOUT))
                 .map(Health::new);
     }
 

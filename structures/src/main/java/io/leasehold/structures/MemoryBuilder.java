@@ -2,11 +2,11 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.structures.internal.bytes.MemoryType;
-import io.leasehold.structures.internal.bytes.ReplicatedBytes;
-import io.leasehold.structures.internal.type.Description;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.client.bytes.MemoryType;
+import io.leasehold.structures.internal.client.bytes.ReplicatedBytes;
+import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

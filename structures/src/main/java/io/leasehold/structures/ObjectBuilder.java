@@ -1,12 +1,12 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.replicated.ObjectStore;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.type.Description;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;

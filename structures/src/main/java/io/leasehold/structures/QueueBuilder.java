@@ -1,9 +1,9 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.queue.QueueType;
-import io.leasehold.structures.internal.queue.layout.QueueShape;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
+import io.leasehold.structures.internal.client.queue.QueueType;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import java.time.Duration;
 import java.util.Objects;
 

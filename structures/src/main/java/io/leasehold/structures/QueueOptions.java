@@ -1,6 +1,6 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.queue.layout.SegmentLayout;
+import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import java.time.Duration;
 import java.util.Objects;
 

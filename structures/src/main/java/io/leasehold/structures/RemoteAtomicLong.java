@@ -1,14 +1,14 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.bytes.Words;
-import io.leasehold.structures.internal.counter.CounterType;
-import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.client.bytes.Words;
+import io.leasehold.structures.internal.client.counter.CounterType;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
 import java.util.Objects;
 import java.util.function.LongUnaryOperator;
 

@@ -1,16 +1,15 @@
 package io.leasehold.structures;
 
 import io.leasehold.rdma.internal.shared.InternalApi;
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.DirectMap;
-import io.leasehold.structures.internal.map.MapScan;
-import io.leasehold.structures.internal.map.MapStore;
-import io.leasehold.structures.internal.map.UnreplicatedMap;
-import io.leasehold.structures.internal.map.load.Loads;
-import io.leasehold.structures.internal.map.managed.Counts;
-import io.leasehold.structures.internal.map.managed.ManagedCalls;
-import io.leasehold.structures.internal.map.managed.ManagedMap;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.load.Loads;
+import io.leasehold.structures.internal.client.map.store.DirectMap;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
+import io.leasehold.structures.internal.protocol.map.Counts;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
@@ -121,7 +120,7 @@ public final class RemoteCache<K, V> implements AutoCloseable {
     /// Whether a cache takes a key and a value of these lengths.
     @InternalApi
     public static boolean takes(int keyBytes, int valueBytes) {
-        return ManagedCalls.areLengths(keyBytes, valueBytes);
+        return ManagedProtocol.areLengths(keyBytes, valueBytes);
     }
 
     /// As [RemoteHashMap#scan], with the times that the entries would live if they were read all the while.
@@ -157,7 +156,7 @@ public final class RemoteCache<K, V> implements AutoCloseable {
     public boolean replaceKeepingExpiry(K key, V expected, V value) {
         Codec<V> values = store().codecs().values();
         Expected same = Expected.exactly(Stored.encode(values, expected));
-        return store().run("replace", key, Change.replace(values, same, value, ManagedMap.KEEP_LIFE)).hasChanged();
+        return store().run("replace", key, Change.replace(values, same, value, ManagedProtocol.KEEP_LIFE)).hasChanged();
     }
 
     /// Removes the entry of `key`, and returns whether there was one.

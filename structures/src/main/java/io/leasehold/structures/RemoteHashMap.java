@@ -4,21 +4,22 @@ import com.google.common.base.Preconditions;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.async.AsyncWorkers;
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.map.Change;
-import io.leasehold.structures.internal.map.HotKeys;
-import io.leasehold.structures.internal.map.MapDriver;
-import io.leasehold.structures.internal.map.MapScan;
-import io.leasehold.structures.internal.map.MapStore;
-import io.leasehold.structures.internal.map.Remapping;
-import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.load.Loads;
-import io.leasehold.structures.internal.map.view.EntrySetView;
-import io.leasehold.structures.internal.map.view.KeySetView;
-import io.leasehold.structures.internal.map.view.StoredEntries;
-import io.leasehold.structures.internal.map.view.ValuesView;
+import io.leasehold.structures.internal.client.async.AsyncWorkers;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.load.Loads;
+import io.leasehold.structures.internal.client.map.store.HotKeys;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.client.map.view.EntrySetView;
+import io.leasehold.structures.internal.client.map.view.KeySetView;
+import io.leasehold.structures.internal.client.map.view.StoredEntries;
+import io.leasehold.structures.internal.client.map.view.ValuesView;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -335,7 +336,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     private void putAllFor(Map<? extends K, ? extends V> entries, long life) {
         MapBatch<K, V> batch = batch();
         // At first all of them, as they are now: the map that they come from may change meanwhile.
-        entries.forEach((key, value) -> batch.add(key(key), Change.Kind.SET, value(value), life));
+        entries.forEach((key, value) -> batch.add(key(key), ChangeKind.SET, value(value), life));
         batch.load("putAll");
     }
 

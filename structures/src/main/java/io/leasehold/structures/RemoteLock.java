@@ -7,17 +7,17 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
-import io.leasehold.structures.internal.lock.ClusterLocks;
-import io.leasehold.structures.internal.lock.Contender;
-import io.leasehold.structures.internal.lock.Hold;
-import io.leasehold.structures.internal.lock.JointHold;
-import io.leasehold.structures.internal.lock.LockType;
-import io.leasehold.structures.internal.lock.Tenure;
-import io.leasehold.structures.internal.lock.WaitLimit;
+import io.leasehold.structures.internal.client.lock.ClusterLocks;
+import io.leasehold.structures.internal.client.lock.Hold;
+import io.leasehold.structures.internal.client.lock.JointHold;
+import io.leasehold.structures.internal.client.lock.LeasedLockHold;
+import io.leasehold.structures.internal.client.lock.LockAcquisition;
+import io.leasehold.structures.internal.client.lock.LockType;
+import io.leasehold.structures.internal.client.lock.WaitLimit;
+import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
-import io.leasehold.structures.internal.type.Opener;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -147,7 +147,8 @@ public final class RemoteLock implements Lock {
         BooleanSupplier isCancelled = () -> isInterruptible && Thread.currentThread().isInterrupted();
         requireOpen();
         cluster = ClusterLocks.of(opener.session(), opener.pacing());
-        Contender contender = cluster.map(locks -> new Contender(locks, name, left -> attemptUnreplicated(opener, left, () -> false)))
+        LockAcquisition contender = cluster.map(locks ->
+                new LockAcquisition(locks, name, left -> attemptUnreplicated(opener, left, () -> false)))
                 .orElse(null);
         do {
             Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
@@ -177,10 +178,10 @@ public final class RemoteLock implements Lock {
                 .flatMap(atNode -> JointHold.begin(atNode, () -> attemptUnreplicated(all, timeout, isCancelled)));
     }
 
-    private Optional<Tenure> attemptUnreplicated(Opener home, Duration timeout, BooleanSupplier isCancelled) {
+    private Optional<LeasedLockHold> attemptUnreplicated(Opener home, Duration timeout, BooleanSupplier isCancelled) {
         Session session = home.session();
         return persistently(isCancelled, () -> WaitLimit.of(opener.session()).attempt(timeout,
-                wait -> Tenure.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock)));
+                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock)));
     }
 
     /// Asks until the node has answered once.

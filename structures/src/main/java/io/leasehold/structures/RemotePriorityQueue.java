@@ -2,11 +2,11 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Longs;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.sorted.KeyedOperation;
-import io.leasehold.structures.internal.sorted.PriorityQueueType.Verb;
-import io.leasehold.structures.internal.sorted.SortedResult;
+import io.leasehold.structures.internal.object.PriorityQueueType.Verb;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
+import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.List;
 import java.util.Map;

@@ -2,13 +2,13 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
-import io.leasehold.structures.internal.map.view.StoredEntries;
+import io.leasehold.structures.internal.client.map.view.StoredEntries;
 import io.leasehold.structures.internal.memory.BulkChange;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.sorted.KeyRange;
+import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
+import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.retry.RetryBudget;
-import io.leasehold.structures.internal.sorted.KeyRange;
-import io.leasehold.structures.internal.sorted.SortedOperation;
-import io.leasehold.structures.internal.sorted.SortedResult;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;

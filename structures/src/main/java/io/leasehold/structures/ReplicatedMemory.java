@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.bytes.ReplicatedBytes;
-import io.leasehold.structures.internal.handle.Share;
+import io.leasehold.structures.internal.client.bytes.ReplicatedBytes;
+import io.leasehold.structures.internal.client.handle.Share;
 import java.lang.foreign.MemorySegment;
 
 /// Named memory that is replicated and durable. It is zero at first, and takes memory at the nodes as it is written. Thread-safe.

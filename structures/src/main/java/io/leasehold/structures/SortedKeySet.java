@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.map.view.MapView;
-import io.leasehold.structures.internal.map.view.StoredEntries;
+import io.leasehold.structures.internal.client.map.view.MapView;
+import io.leasehold.structures.internal.client.map.view.StoredEntries;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.map.view.MapView;
+import io.leasehold.structures.internal.client.map.view.MapView;
 import java.util.AbstractMap;
 import java.util.Iterator;
 import java.util.Map;

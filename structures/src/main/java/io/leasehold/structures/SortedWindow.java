@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.structures.internal.sorted.KeyRange;
+import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.arena.ArenaType;
-import io.leasehold.structures.internal.inventory.Inventory;
-import io.leasehold.structures.internal.sorted.ObjectKind;
-import io.leasehold.structures.internal.type.Description;
+import io.leasehold.structures.internal.admin.inventory.Inventory;
+import io.leasehold.structures.internal.client.arena.ArenaType;
+import io.leasehold.structures.internal.client.sorted.ObjectKind;
+import io.leasehold.structures.internal.client.type.Description;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

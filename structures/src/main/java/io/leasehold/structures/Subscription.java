@@ -1,25 +1,25 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.map.MapStore;
-import io.leasehold.structures.internal.map.feed.Event;
-import io.leasehold.structures.internal.map.feed.Follower;
-import io.leasehold.structures.internal.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.events.EventReader;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import java.util.function.Consumer;
 
 /// A listener's hold on the events of a map or a cache. Thread-safe.
 public final class Subscription implements AutoCloseable {
-    private final Follower follower;
+    private final EventReader follower;
 
-    private Subscription(Follower follower) {
+    private Subscription(EventReader follower) {
         this.follower = follower;
     }
 
     static <K, V> Subscription start(String name, Share<MapStore<K, V>> store, Consumer<? super MapEvent<K, V>> listener,
             Runnable onMissed) {
         MapCodecs<K, V> codecs = store.get().codecs();
-        Follower follower = new Follower(name, store::get, store.get().pacing(), event -> {
-            if (event.type() != Event.Type.RETIMED) {
+        EventReader follower = new EventReader(name, store::get, store.get().pacing(), event -> {
+            if (event.type() != ChangeEvent.Type.RETIMED) {
                 listener.accept(new MapEvent<>(event, codecs));
             }
         }, onMissed);

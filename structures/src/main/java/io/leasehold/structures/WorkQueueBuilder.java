@@ -1,10 +1,10 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.structures.internal.type.HandleSettings;
-import io.leasehold.structures.internal.type.Opener;
-import io.leasehold.structures.internal.work.WorkQueueType;
-import io.leasehold.structures.internal.work.WorkShape;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.client.work.WorkQueueType;
+import io.leasehold.structures.internal.format.work.WorkShape;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -18,7 +18,7 @@ import io.leasehold.lease.call.Caller;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Hostility;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;

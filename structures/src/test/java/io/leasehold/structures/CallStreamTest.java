@@ -16,7 +16,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
-import io.leasehold.structures.internal.handle.StructureCalls;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -10,9 +10,9 @@ import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.HeapSeal;
-import io.leasehold.structures.internal.map.partition.Cell;
-import io.leasehold.structures.internal.map.partition.Table;
-import io.leasehold.structures.internal.map.partition.TableImage;
+import io.leasehold.structures.internal.client.map.partitioned.Cell;
+import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
+import io.leasehold.structures.internal.client.map.partitioned.TableImage;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.List;
@@ -82,7 +82,7 @@ final class DrainTest {
         cluster.operator(0, 1, 2, 3).rebalance();
         Leasehold mover = cluster.client(0, 1, 2, 3);
         RemoteHeap root = mover.session().openHeap("b");
-        Table table = new Table(mover.session(), "b", root, TableImage.read(root));
+        PartitionTable table = new PartitionTable(mover.session(), "b", root, TableImage.read(root));
         Cell from = table.cells().stream().filter(cell -> cell.node() == 2).findFirst().orElseThrow();
         Cell to = from.next(3, new Random(1));
         try (HeapSeal seal = table.at(2).openHeap(from.heap(table.local())).seal(1)) {

@@ -10,7 +10,7 @@ import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
-import io.leasehold.structures.internal.queue.layout.QueueShape;
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testkit.history.FifoQueue;

@@ -2,9 +2,9 @@ package io.leasehold.structures;
 
 import com.google.common.base.Stopwatch;
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.inventory.StructureTypes;
+import io.leasehold.structures.internal.admin.inventory.StructureTypes;
+import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.SystemSources;
-import io.leasehold.structures.internal.type.Opener;
 import java.util.Random;
 
 /// Time that passes only between [#start] and [#stop], so that a short timeout holds for the step that a test means and for no other.

@@ -1,12 +1,12 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.layout.NewMap;
-import io.leasehold.structures.internal.map.layout.SlotWord;
-import io.leasehold.structures.internal.map.layout.SubtableShape;
-import io.leasehold.structures.internal.map.resize.Resizer;
-import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.client.map.resize.Resizer;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.NewMap;
+import io.leasehold.structures.internal.format.map.SlotWord;
+import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Schedule;

@@ -1,14 +1,14 @@
 package io.leasehold.structures;
 
-import io.leasehold.structures.internal.handle.Handle;
-import io.leasehold.structures.internal.handle.Share;
-import io.leasehold.structures.internal.map.DirectMap;
-import io.leasehold.structures.internal.map.MapEngine;
-import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.engine.MapEngine;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.client.map.store.DirectMap;
+import io.leasehold.structures.internal.client.queue.DirectQueue;
+import io.leasehold.structures.internal.client.queue.QueueEngine;
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.queue.DirectQueue;
-import io.leasehold.structures.internal.queue.QueueEngine;
-import io.leasehold.structures.internal.queue.layout.QueueShape;
 
 /// Opens structures on a given memory, without a session.
 final class OnMemory {

@@ -23,10 +23,10 @@ import io.leasehold.lease.internal.names.HeapSeal;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.map.PartitionMover;
-import io.leasehold.structures.internal.map.partition.Cell;
-import io.leasehold.structures.internal.map.partition.Table;
-import io.leasehold.structures.internal.map.partition.TableImage;
+import io.leasehold.structures.internal.client.map.partitioned.Cell;
+import io.leasehold.structures.internal.client.map.partitioned.PartitionMover;
+import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
+import io.leasehold.structures.internal.client.map.partitioned.TableImage;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
@@ -80,14 +80,14 @@ final class PartitionedMapTest {
         return map;
     }
 
-    private static Table table(Leasehold client) {
+    private static PartitionTable table(Leasehold client) {
         RemoteHeap root = client.session().openHeap("m");
-        return new Table(client.session(), "m", root, TableImage.read(root));
+        return new PartitionTable(client.session(), "m", root, TableImage.read(root));
     }
 
     /// The keys in the partitions at a node, which are ordinary maps there.
     private Set<Integer> keysAt(int node) {
-        Table table = table(cluster.client(0, 1, 2));
+        PartitionTable table = table(cluster.client(0, 1, 2));
         Leasehold alone = cluster.client(node);
         return table.cells().stream().filter(cell -> cell.node() == node)
                 .flatMap(cell -> alone.map(cell.heap(table.local()), Codec.INT, Codec.LONG).open().keySet().stream())
@@ -187,7 +187,7 @@ final class PartitionedMapTest {
     void aMoverThatDiesHoldsUpWritersOnly_andLeavesNothing() {
         RemoteHashMap<Integer, Long> map = filled();
         Leasehold mover = cluster.client(0, 1, 2);
-        Table table = table(mover);
+        PartitionTable table = table(mover);
         Cell from = table.cell(0);
         try (HeapSeal _ = table.at(from.node()).openHeap(from.heap(table.local())).seal(1)) {
             table.create(from.next(table.cell(1).node(), new Random(1)));
@@ -205,7 +205,7 @@ final class PartitionedMapTest {
     @Test
     void aSealThatHasEndedReplacesNothing() {
         RemoteHashMap<Integer, Long> map = filled();
-        Table table = table(cluster.client(0, 1, 2));
+        PartitionTable table = table(cluster.client(0, 1, 2));
         Cell from = table.cell(0);
         RemoteHeap heap = table.at(from.node()).openHeap(from.heap(table.local()));
         HeapSeal ended = heap.seal(1);
@@ -267,7 +267,7 @@ final class PartitionedMapTest {
         Leasehold reader = cluster.client(0, 1, 2);
         assertThat(Map.copyOf(map(reader).open())).isEqualTo(ENTRIES);
         assertThatThrownBy(() -> map(reader).open().set(1, 1L)).isInstanceOf(AccessDeniedException.class);
-        Table table = table(reader);
+        PartitionTable table = table(reader);
         assertThatThrownBy(() -> new PartitionMover(table, SystemSources.PACING).move(table.cell(0), 1))
                 .isInstanceOf(AccessDeniedException.class);
     }

@@ -4,14 +4,14 @@ import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.structures.internal.map.BlockImage;
-import io.leasehold.structures.internal.map.layout.KeyValueBlock;
-import io.leasehold.structures.internal.map.layout.SlotWord;
+import io.leasehold.structures.internal.client.map.engine.BlockImage;
+import io.leasehold.structures.internal.client.queue.Segments;
+import io.leasehold.structures.internal.format.map.KeyValueBlock;
+import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
-import io.leasehold.structures.internal.queue.Segments;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;
 import io.leasehold.testkit.simulation.PlantedFault.Change;

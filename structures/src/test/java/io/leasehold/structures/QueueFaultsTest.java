@@ -3,10 +3,10 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.SimulatedNode;
-import io.leasehold.structures.internal.queue.layout.QueueShape;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -3,12 +3,12 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.SimulatedNode;
-import io.leasehold.structures.internal.queue.layout.QueueShape;
-import io.leasehold.structures.internal.queue.layout.SegmentLayout;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Operation;

@@ -2,9 +2,9 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
-import io.leasehold.structures.internal.queue.layout.QueueShape;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

@@ -4,21 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Demand;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.LogPosition;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Premise;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
-import io.leasehold.structures.internal.work.WorkOperation;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.GroupRequirements;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Premise;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.testkit.RunSeed;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,12 +61,13 @@ final class RecordedReplicationProtocolTest {
     }
 
     static List<byte[]> responses() {
-        return Stream.of(new Answer.NotLeader(1), new Answer.Unsure(), new Answer.Forgotten(), new Answer.OtherCluster(),
-                new Answer.Missing("m"), new Answer.Full(), new Answer.Invalid("i"), new Answer.Value(1), new Answer.Data(BYTES),
-                new Answer.Edited(List.of(new Answer.Outcome(true, false, BYTES))),
-                new Answer.Elements(List.of(new Answer.Element(1, BYTES)), 2, true),
-                new Answer.Listing(LAYOUT, Optional.of(new Structure(SPEC, 1, List.of(new Place(2, 3))))), new Answer.Authority(1, 2, "h"),
-                new Answer.Status(1, 2, LAYOUT, List.of(new Answer.Progress(1, 2, 3, 4, 5, List.of(6)))))
+        return Stream.of(new NodeAnswer.NotLeader(1), new NodeAnswer.Unsure(), new NodeAnswer.Forgotten(), new NodeAnswer.OtherCluster(),
+                new NodeAnswer.Missing("m"), new NodeAnswer.Full(), new NodeAnswer.Invalid("i"), new NodeAnswer.Value(1),
+                new NodeAnswer.Data(BYTES), new NodeAnswer.Edited(List.of(new NodeAnswer.Outcome(true, false, BYTES))),
+                new NodeAnswer.Elements(List.of(new NodeAnswer.Element(1, BYTES)), 2, true),
+                new NodeAnswer.Listing(LAYOUT, Optional.of(new Structure(SPEC, 1, List.of(new Place(2, 3))))),
+                new NodeAnswer.Authority(1, 2, "h"),
+                new NodeAnswer.Status(1, 2, LAYOUT, List.of(new NodeAnswer.Progress(1, 2, 3, 4, 5, List.of(6)))))
                 .map(answer -> new Response(7, answer).encode()).toList();
     }
 
@@ -84,7 +85,7 @@ final class RecordedReplicationProtocolTest {
     void aCheckupHasTheRecordedBytes() {
         assertThat(new Request(6, 7, new Request.Checkup()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "09");
         assertThat(new Request(6, 7, new Request.HeapRoom()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "14");
-        Answer.Health health = new Answer.Health(List.of("t"), true, 1, 2, 3);
+        NodeAnswer.Health health = new NodeAnswer.Health(List.of("t"), true, 1, 2, 3);
         byte[] bytes = new Response(7, health).encode();
         assertThat(bytes).asHexString().isEqualTo("0000000000000007" + "18" + "000000010000000174" + "01" + "0000000000000001" + "00000002"
                 + "0000000000000003");
@@ -98,7 +99,7 @@ final class RecordedReplicationProtocolTest {
         assertThat(request.encode()).asHexString().isEqualTo("02" + "0000000000000001" + position + "01000000000000000600000007" + "09");
         assertThat(Request.decode(request.encode())).isEqualTo(request);
         assertThat(Request.withoutPremise(request.encode())).isEqualTo(new Request(6, 7, request.body()).encode());
-        Response response = new Response(7, new Answer.Rewound(), request.premise().since());
+        Response response = new Response(7, new NodeAnswer.Rewound(), request.premise().since());
         assertThat(response.encode()).asHexString().isEqualTo("0000000000000007" + "0A" + position);
         assertThat(Response.decode(response.encode())).isEqualTo(response);
         assertThat(new Spec(Spec.Kind.MAP, "m", List.of(), 0, 0).fingerprint()).isEqualTo(-3468513861483631971L);
@@ -107,7 +108,8 @@ final class RecordedReplicationProtocolTest {
     @Test
     void theMessagesOfMovesHaveTheRecordedBytes() {
         assertThat(new Request(6, 7, new Request.Demands()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "0B");
-        assertThat(hex(new Demand(1, true, List.of(List.of("t")))::encode)).isEqualTo("00000001" + "01" + "00000001000000010000000174");
+        assertThat(hex(new GroupRequirements(1, true, List.of(List.of("t")))::encode)).isEqualTo("00000001" + "01"
+                + "00000001000000010000000174");
         assertThat(hex(new Operation.Move(1, List.of(2), List.of(3))::encode)).isEqualTo("0a00000001" + "00000001000000020000000100000003");
         Operation.Create create = new Operation.Create(SPEC, 1, List.of(2), 3);
         assertThat(hex(new Operation.CreateSpread(create, true)::encode)).isEqualTo("09" + hex(create::encode).substring(2) + "01");

@@ -16,7 +16,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionLoss;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.arena.Checkpoint;
+import io.leasehold.structures.internal.client.arena.Checkpoint;
 import io.leasehold.testkit.Await;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseConflictException;
-import io.leasehold.structures.internal.map.layout.HashBits;
-import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.layout.SlotWord;
-import io.leasehold.structures.internal.map.resize.Resizer;
-import io.leasehold.structures.internal.map.state.Directory;
-import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.client.map.resize.Resizer;
+import io.leasehold.structures.internal.client.map.state.Directory;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.format.map.HashBits;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.WatchedMemory;

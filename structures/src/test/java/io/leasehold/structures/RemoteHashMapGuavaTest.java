@@ -7,7 +7,7 @@ import com.google.common.collect.testing.TestStringMapGenerator;
 import com.google.common.collect.testing.features.CollectionFeature;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.MapFeature;
-import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import java.time.Duration;

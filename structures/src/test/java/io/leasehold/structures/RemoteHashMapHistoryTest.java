@@ -3,9 +3,9 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.structures.internal.map.layout.HeaderWord;
-import io.leasehold.structures.internal.map.layout.MapRoot;
-import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.format.map.HeaderWord;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.SimulatedNode;

@@ -3,8 +3,8 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.LeaseConflictException;
-import io.leasehold.structures.internal.map.layout.HeaderWord;
-import io.leasehold.structures.internal.map.layout.SubtableShape;
+import io.leasehold.structures.internal.format.map.HeaderWord;
+import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.StaleAccess;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import io.leasehold.structures.internal.memory.SimulatedNode;

@@ -3,10 +3,10 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.structures.internal.map.Janitor;
-import io.leasehold.structures.internal.map.MapEngine;
-import io.leasehold.structures.internal.map.layout.HeaderWord;
-import io.leasehold.structures.internal.map.state.MapContext;
+import io.leasehold.structures.internal.client.map.engine.Janitor;
+import io.leasehold.structures.internal.client.map.engine.MapEngine;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.format.map.HeaderWord;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;

@@ -3,10 +3,10 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.map.layout.MapRoot;
+import io.leasehold.structures.internal.client.memory.LeaseTerms;
+import io.leasehold.structures.internal.client.memory.Memories;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.leased.LeaseTerms;
-import io.leasehold.structures.internal.memory.leased.Memories;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;

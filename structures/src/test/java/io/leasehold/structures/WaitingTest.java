@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Futures;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.queue.Blocking;
+import io.leasehold.structures.internal.client.queue.Blocking;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;

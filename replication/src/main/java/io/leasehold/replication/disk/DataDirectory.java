@@ -41,9 +41,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private final Path root;
     private final FileChannel lock;
-    private volatile Identity identity;
+    private volatile DirectoryIdentity identity;
 
-    private DataDirectory(Path root, FileChannel lock, Identity identity) {
+    private DataDirectory(Path root, FileChannel lock, DirectoryIdentity identity) {
         this.root = root;
         this.lock = lock;
         this.identity = identity;
@@ -132,28 +132,28 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static Identity check(Path root, int node, RandomGenerator random) throws IOException {
+    private static DirectoryIdentity check(Path root, int node, RandomGenerator random) throws IOException {
         if (!Files.exists(root.resolve(IDENTITY))) {
-            write(root, new Identity(Identity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(), List.of(), List.of(),
-                    ""));
+            write(root, new DirectoryIdentity(DirectoryIdentity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(),
+                    List.of(), List.of(), ""));
             sync(parentOf(root));
         }
-        Identity identity = read(root);
+        DirectoryIdentity identity = read(root);
         if (identity.node() != node) {
             throw new IOException("it belongs to node " + identity.node() + ", not to node " + node);
         }
         GroupFiles.recover(root, identity);
-        if (identity.format() < Identity.FORMAT) {
+        if (identity.format() < DirectoryIdentity.FORMAT) {
             write(root, identity.inCurrentFormat());
         }
         return identity.inCurrentFormat();
     }
 
-    private static Identity read(Path root) throws IOException {
-        return Identity.parse(new String(Files.readAllBytes(root.resolve(IDENTITY)), StandardCharsets.UTF_8));
+    private static DirectoryIdentity read(Path root) throws IOException {
+        return DirectoryIdentity.parse(new String(Files.readAllBytes(root.resolve(IDENTITY)), StandardCharsets.UTF_8));
     }
 
-    private static void write(Path root, Identity identity) throws IOException {
+    private static void write(Path root, DirectoryIdentity identity) throws IOException {
         replace(root.resolve(IDENTITY), identity.text().getBytes(StandardCharsets.UTF_8));
     }
 
@@ -202,13 +202,13 @@ public final class DataDirectory implements AutoCloseable {
         return root;
     }
 
-    public Identity identity() {
+    public DirectoryIdentity identity() {
         return identity;
     }
 
     /// Changes the identity on the disk.
-    public synchronized void update(UnaryOperator<Identity> change) {
-        Identity next = change.apply(identity);
+    public synchronized void update(UnaryOperator<DirectoryIdentity> change) {
+        DirectoryIdentity next = change.apply(identity);
         try {
             if (!next.equals(identity)) {
                 write(root, next);

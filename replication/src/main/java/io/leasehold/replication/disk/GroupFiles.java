@@ -68,7 +68,7 @@ public final class GroupFiles {
 
     /// Checks all groups, finishes what a crash has interrupted, and gives those of format 1 their watermarks. It changes nothing unless
     /// all pass.
-    static void recover(Path root, Identity identity) throws IOException {
+    static void recover(Path root, DirectoryIdentity identity) throws IOException {
         Set<Integer> groups = groups(root, identity);
         List<GroupCheck.Repair> repairs = new ArrayList<>();
         for (int group : groups) {
@@ -89,7 +89,7 @@ public final class GroupFiles {
     }
 
     /// The groups that a directory has, or should have.
-    public static Set<Integer> groups(Path root, Identity identity) throws IOException {
+    public static Set<Integer> groups(Path root, DirectoryIdentity identity) throws IOException {
         Set<Integer> groups = new TreeSet<>(identity.groups());
         DataDirectory.list(all(root)).stream().map(path -> path.getFileName().toString())
                 .filter(name -> name.matches("0{8}-0000-0001-0000-0000[0-7]\\p{XDigit}{7}"))
@@ -98,11 +98,11 @@ public final class GroupFiles {
     }
 
     /// As [#recover(Path, Identity)] for one group, which Ratis has closed while the node runs.
-    public static void recover(Path root, int group, Identity identity) throws IOException {
+    public static void recover(Path root, int group, DirectoryIdentity identity) throws IOException {
         carryOut(check(root, group, identity));
     }
 
-    private static List<GroupCheck.Repair> check(Path root, int group, Identity identity) throws IOException {
+    private static List<GroupCheck.Repair> check(Path root, int group, DirectoryIdentity identity) throws IOException {
         Path directory = of(root, group);
         Path watermark = watermark(root, group);
         boolean isListed = identity.groups().contains(group);
@@ -114,7 +114,7 @@ public final class GroupFiles {
             // A crash has interrupted its creation.
             return List.of(() -> DataDirectory.delete(directory));
         }
-        if (identity.format() == Identity.FORMAT_WITHOUT_WATERMARKS) {
+        if (identity.format() == DirectoryIdentity.FORMAT_WITHOUT_WATERMARKS) {
             Mark inferred = GroupCheck.inferMark(directory);
             return Stream.concat(new GroupCheck(directory, inferred).atRest(false).stream(),
                     Stream.<GroupCheck.Repair>of(() -> DataDirectory.replace(watermark, inferred.encode()))).toList();

@@ -6,11 +6,11 @@ import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectType;
-import io.leasehold.structures.internal.replicated.LibraryType;
-import io.leasehold.structures.internal.replicated.TimedState;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.node.work.TimedState;
+import io.leasehold.structures.internal.object.LibraryType;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.io.DataInput;
 import java.io.DataInputStream;
@@ -48,10 +48,10 @@ public final class Instance<S, O, R> {
     private final Codec<O> operations;
     private final Codec<R> results;
     private final S state;
-    private final Workers workers;
+    private final ObjectWorkers workers;
     private final Schedule<O> schedule = new Schedule<>(this::mayRunBeside);
     /// Each object has its own, so that queries which never return starve no other.
-    private final ExecutorService queries = Workers.pool(Math.max(2, Runtime.getRuntime().availableProcessors()));
+    private final ExecutorService queries = ObjectWorkers.pool(Math.max(2, Runtime.getRuntime().availableProcessors()));
     private final AtomicLong finished = new AtomicLong();
     /// What a change has lately taken. Those of a user's type count as long until they have shown otherwise.
     private volatile long changeNanos;
@@ -67,7 +67,7 @@ public final class Instance<S, O, R> {
     private record Step<O>(int index, O operation) {
     }
 
-    private Instance(ObjectType<S, O, R> type, S state, Workers workers) {
+    private Instance(ObjectType<S, O, R> type, S state, ObjectWorkers workers) {
         this.type = type;
         this.state = state;
         this.workers = workers;
@@ -83,7 +83,7 @@ public final class Instance<S, O, R> {
     }
 
     @SuppressWarnings("unchecked") // A type is the factory of its own states.
-    private static <S, O, R> Instance<S, O, R> create(ObjectType<S, O, R> type, Spec spec, Workers workers) {
+    private static <S, O, R> Instance<S, O, R> create(ObjectType<S, O, R> type, Spec spec, ObjectWorkers workers) {
         return new Instance<>(type, type instanceof TimedState.Factory<?> factory ? (S) factory.create(spec) : type.create(), workers);
     }
 
@@ -148,11 +148,11 @@ public final class Instance<S, O, R> {
     ///
     /// @param roomBytes how long those that may grow can be together; the others are refused
     /// @param isUpgraded whether no replica is of 0.3.0
-    public List<Answer> apply(List<byte[]> requests, long roomBytes, long timeMicros, boolean isUpgraded) throws ExecutionException {
+    public List<NodeAnswer> apply(List<byte[]> requests, long roomBytes, long timeMicros, boolean isUpgraded) throws ExecutionException {
         AtomicBoolean isBlocked = new AtomicBoolean();
-        Callable<List<Answer>> entry = () -> {
+        Callable<List<NodeAnswer>> entry = () -> {
             try {
-                Answer[] answers = new Answer[requests.size()];
+                NodeAnswer[] answers = new NodeAnswer[requests.size()];
                 List<Step<O>> steps = admit(requests, roomBytes, answers);
                 isBlocked.set(true);
                 schedule.beginEntry(new ArrayList<>(Lists.transform(steps, Step::operation)));
@@ -174,13 +174,13 @@ public final class Instance<S, O, R> {
                 schedule.endEntry();
             }
         };
-        return type instanceof LibraryType ? Workers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
+        return type instanceof LibraryType ? ObjectWorkers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
     }
 
     /// Gives a [TimedState] the settings of a spec that has changed.
     public void configure(Spec spec) throws ExecutionException {
         if (state instanceof TimedState timed) {
-            Spec _ = Workers.runHere(() -> {
+            Spec _ = ObjectWorkers.runHere(() -> {
                 schedule.beginEntry(List.of());
                 try {
                     timed.configure(spec);
@@ -194,14 +194,14 @@ public final class Instance<S, O, R> {
     }
 
     /// Decodes the operations, and answers those for which there is no room.
-    private List<Step<O>> admit(List<byte[]> requests, long roomBytes, Answer[] answers) {
+    private List<Step<O>> admit(List<byte[]> requests, long roomBytes, NodeAnswer[] answers) {
         List<Step<O>> steps = new ArrayList<>();
         long leftBytes = roomBytes;
         for (int i = 0; i < answers.length; i++) {
             O operation = ArrayCodec.decode(operations, requests.get(i));
             long neededBytes = type.mayGrow(operation) ? Math.max(1, requests.get(i).length) : 0;
             if (neededBytes > Math.max(0, leftBytes)) {
-                answers[i] = new Answer.Full();
+                answers[i] = new NodeAnswer.Full();
             } else {
                 leftBytes -= neededBytes;
                 steps.add(new Step<>(i, operation));
@@ -210,7 +210,7 @@ public final class Instance<S, O, R> {
         return steps;
     }
 
-    private void run(List<Step<O>> steps, Answer[] answers) {
+    private void run(List<Step<O>> steps, NodeAnswer[] answers) {
         LongAdder nanos = new LongAdder();
         Consumer<Step<O>> run = step -> {
             long startNanos = workers.nanos();
@@ -246,7 +246,7 @@ public final class Instance<S, O, R> {
         }
     }
 
-    private Answer change(O operation) {
+    private NodeAnswer change(O operation) {
         Preconditions.checkState(!isAbandoned, "the state was abandoned");
         boolean hasBegun = false;
         Optional<Runnable> undo = Optional.empty();
@@ -266,15 +266,15 @@ public final class Instance<S, O, R> {
         }
     }
 
-    private Answer encode(R result) {
+    private NodeAnswer encode(R result) {
         byte[] bytes = ArrayCodec.encode(results, Objects.requireNonNull(result, "the result is null"));
         Edit.checkLength("a result", bytes.length, ObjectType.BYTES_MAX);
-        return new Answer.Data(bytes);
+        return new NodeAnswer.Data(bytes);
     }
 
-    static Answer failed(Throwable thrown, boolean mayHaveChanged) {
+    static NodeAnswer failed(Throwable thrown, boolean mayHaveChanged) {
         LOG.log(Level.DEBUG, "an operation on an object has failed", thrown);
-        return new Answer.Failed(mayHaveChanged, describe(thrown));
+        return new NodeAnswer.Failed(mayHaveChanged, describe(thrown));
     }
 
     /// The class and the message of a failure, for a client.
@@ -284,25 +284,25 @@ public final class Instance<S, O, R> {
 
     /// Runs a query, in the background unless it is the library's and need not wait. The answer is `Unsure` if the client should ask again.
     /// One that is cancelled in time does not run.
-    public CompletableFuture<Answer> query(byte[] request) {
-        Answer answer = type instanceof LibraryType ? query(request, Duration.ZERO) : new Answer.Unsure();
-        return answer instanceof Answer.Unsure ? CompletableFuture.supplyAsync(() -> query(request, QUERY_WAIT), queries)
+    public CompletableFuture<NodeAnswer> query(byte[] request) {
+        NodeAnswer answer = type instanceof LibraryType ? query(request, Duration.ZERO) : new NodeAnswer.Unsure();
+        return answer instanceof NodeAnswer.Unsure ? CompletableFuture.supplyAsync(() -> query(request, QUERY_WAIT), queries)
                 : CompletableFuture.completedFuture(answer);
     }
 
-    private Answer query(byte[] request, Duration wait) {
+    private NodeAnswer query(byte[] request, Duration wait) {
         try {
             O operation = ArrayCodec.decode(operations, request);
             // A change would otherwise pass the policy as a read, and reach one replica alone.
             Preconditions.checkArgument(type.isQuery(operation), "the client takes a change for a query");
             try (var reader = isAbandoned ? null : schedule.tryRead(operation, wait)) {
                 if (reader == null || isAbandoned) {
-                    return new Answer.Unsure();
+                    return new NodeAnswer.Unsure();
                 }
                 type.check(state, operation);
-                Answer answer = encode(type.apply(state, operation));
+                NodeAnswer answer = encode(type.apply(state, operation));
                 // A change beside it may have met an Error, and broken what both share.
-                return isAbandoned ? new Answer.Unsure() : answer;
+                return isAbandoned ? new NodeAnswer.Unsure() : answer;
             }
         } catch (Exception | Error e) {
             // A query has changed nothing, however it fails.

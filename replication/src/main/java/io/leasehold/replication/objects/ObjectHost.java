@@ -2,10 +2,10 @@ package io.leasehold.replication.objects;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.ObjectType;
-import io.leasehold.structures.internal.replicated.LibraryType;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.object.LibraryType;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ public final class ObjectHost implements AutoCloseable {
     private static final Duration STALL_MAX = Duration.ofSeconds(10);
 
     private final Map<List<String>, ObjectType<?, ?, ?>> types = new HashMap<>();
-    private final Workers workers;
+    private final ObjectWorkers workers;
 
     /// @param stallMax how long the code of a type may run without finishing an operation
     /// @throws IllegalArgumentException if two types have the same names
@@ -37,7 +37,7 @@ public final class ObjectHost implements AutoCloseable {
             Preconditions.checkArgument(rival == null, "the object types %s and %s have the same name, %s", type.getClass().getName(),
                     rival == null ? "" : rival.getClass().getName(), type.name());
         }
-        workers = new Workers(threads, stallMax, clock);
+        workers = new ObjectWorkers(threads, stallMax, clock);
     }
 
     /// A host of the types on the class path.
@@ -71,7 +71,7 @@ public final class ObjectHost implements AutoCloseable {
         return Objects.requireNonNull(types.get(spec.type()));
     }
 
-    Workers workers() {
+    ObjectWorkers workers() {
         return workers;
     }
 
@@ -85,11 +85,11 @@ public final class ObjectHost implements AutoCloseable {
     /// @param isFull is asked if the change may grow
     /// @param isUpgraded whether no replica is of 0.3.0
     /// @return `null` if it may be proposed
-    public @Nullable Answer refusal(Spec spec, byte[] operation, BooleanSupplier isFull, BooleanSupplier isUpgraded) {
+    public @Nullable NodeAnswer refusal(Spec spec, byte[] operation, BooleanSupplier isFull, BooleanSupplier isUpgraded) {
         return refusal(typeOf(spec), operation, isFull, isUpgraded);
     }
 
-    private static <O> @Nullable Answer refusal(ObjectType<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
+    private static <O> @Nullable NodeAnswer refusal(ObjectType<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
             BooleanSupplier isUpgraded) {
         boolean mayGrow;
         try {
@@ -102,7 +102,7 @@ public final class ObjectHost implements AutoCloseable {
         } catch (Exception | Error e) {
             return Instance.failed(e, false);
         }
-        return mayGrow && isFull.getAsBoolean() ? new Answer.Full() : null;
+        return mayGrow && isFull.getAsBoolean() ? new NodeAnswer.Full() : null;
     }
 
     /// Ends all waits for the code of types.

@@ -2,10 +2,10 @@ package io.leasehold.replication.raft;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.Image;
-import io.leasehold.replication.state.Machine;
-import io.leasehold.structures.internal.backup.ExportWriter;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
+import io.leasehold.structures.internal.admin.backup.ExportWriter;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
@@ -80,7 +80,7 @@ public final class Export {
     /// Captures the structures. The machine must not change meanwhile.
     ///
     /// @param holdsTooMuch whether what is overwritten has no more room
-    void start(Machine machine, BooleanSupplier holdsTooMuch) {
+    void start(GroupStateMachine machine, BooleanSupplier holdsTooMuch) {
         Image image = machine.export(slots);
         Threads.daemon("leasehold-export").start(() -> {
             try {
@@ -132,10 +132,10 @@ public final class Export {
         pollsLeft = Math.min(POLLS_MAX, pollsLeft + POLLS_PER_PAGE);
     }
 
-    /// Waits briefly for a page; see [io.leasehold.structures.internal.replicated.protocol.Request.Page].
-    public Answer page(long number) {
+    /// Waits briefly for a page; see [io.leasehold.structures.internal.protocol.replication.Request.Page].
+    public NodeAnswer page(long number) {
         if (number < 0 || !next.compareAndSet(number, TAKEN)) {
-            return new Answer.Missing("page " + number + " is not the next");
+            return new NodeAnswer.Missing("page " + number + " is not the next");
         }
         byte[] page = null;
         try {
@@ -145,7 +145,7 @@ public final class Export {
         }
         next.set(page == null ? number : number + 1);
         String reason = failure.get();
-        return reason != null ? new Answer.Missing(reason) : page == null ? new Answer.Value(0) : new Answer.Data(page);
+        return reason != null ? new NodeAnswer.Missing(reason) : page == null ? new NodeAnswer.Value(0) : new NodeAnswer.Data(page);
     }
 
     /// Sends no further page.

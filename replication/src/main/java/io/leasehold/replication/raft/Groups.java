@@ -8,13 +8,13 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.Damage;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
-import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.Structures;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -70,12 +70,12 @@ public final class Groups implements AutoCloseable {
 
     private final DataDirectory data;
     private final Peers peers;
-    private final Surroundings node;
-    private final Successors successors;
+    private final GroupContext node;
+    private final LeaderTransferTargets successors;
     private final RaftServer server;
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
-    private final Map<Integer, Running> running = new ConcurrentHashMap<>();
+    private final Map<Integer, RunningReplica> running = new ConcurrentHashMap<>();
     private final Set<Integer> muted = ConcurrentHashMap.newKeySet();
     private final Map<Integer, Future<?>> chores = new HashMap<>();
     /// The members that the last reconfiguration of each group aims at.
@@ -85,15 +85,15 @@ public final class Groups implements AutoCloseable {
     private long startedNanos;
 
     /// Finds the groups that the directory has; [#start] must follow.
-    public Groups(DataDirectory data, Peers peers, Surroundings node) {
+    public Groups(DataDirectory data, Peers peers, GroupContext node) {
         RatisLog.install();
         this.data = data;
         this.peers = peers;
         this.node = node;
-        successors = new Successors(data.identity().node(), peers, node.timeouts(), node.clock());
+        successors = new LeaderTransferTargets(data.identity().node(), peers, node.timeouts(), node.clock());
         try {
             server = RaftServer.newBuilder().setServerId(Names.peer(data.identity().node(), data.identity().generation()))
-                    .setProperties(Settings.of(GroupFiles.all(data.root()), node.timeouts()))
+                    .setProperties(RatisSettings.of(GroupFiles.all(data.root()), node.timeouts()))
                     .setParameters(new Transport(peers, running::get, node).asParameters()).setOption(RaftStorage.StartupOption.RECOVER)
                     .setStateMachineRegistry(id -> new Replica(Names.group(id), data.root(), node)).build();
         } catch (IOException e) {
@@ -151,7 +151,7 @@ public final class Groups implements AutoCloseable {
         RaftServer.Division division = server.getDivision(Names.group(group));
         Wakeup.install(division);
         AppendChain.install(division);
-        running.put(group, Running.start(group, division, data.root(), hasForgotten(group), peers, node));
+        running.put(group, RunningReplica.start(group, division, data.root(), hasForgotten(group), peers, node));
         startedNanos = node.clock().getAsLong();
     }
 
@@ -169,25 +169,25 @@ public final class Groups implements AutoCloseable {
 
     /// The way into a group; `null` if this node has no replica of it.
     public @Nullable Proposer proposer(int group) {
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         return one == null ? null : one.proposer();
     }
 
     /// This node's copy of the catalogue, which may be out of date; an empty one while it loads.
-    public Catalogue catalogue() {
+    public CatalogueState catalogue() {
         Proposer proposer = proposer(Place.CATALOGUE.group());
-        return proposer != null && proposer.replica().contents() instanceof Catalogue catalogue ? catalogue : new Catalogue();
+        return proposer != null && proposer.replica().contents() instanceof CatalogueState catalogue ? catalogue : new CatalogueState();
     }
 
     /// Handles a message from another replica. It may block, but not for the sync of an entry.
     public CompletableFuture<byte[]> receive(int group, Request.Raft call) throws IOException {
         if (call.method() == Transport.HEARTBEATS) {
             return CompletableFuture.completedFuture(Heartbeats.confirm(call.message(), node.timeouts(), beat -> {
-                Running follower = listening(beat.group());
+                RunningReplica follower = listening(beat.group());
                 return follower != null && follower.inbox().follows(beat);
             }));
         }
-        Running one = listening(group);
+        RunningReplica one = listening(group);
         if (one == null) {
             throw new IOException("this node runs no replica of group " + group);
         }
@@ -198,7 +198,7 @@ public final class Groups implements AutoCloseable {
         };
     }
 
-    private @Nullable Running listening(int group) {
+    private @Nullable RunningReplica listening(int group) {
         return muted.contains(group) ? null : running.get(group);
     }
 
@@ -218,21 +218,21 @@ public final class Groups implements AutoCloseable {
         Optional.ofNullable(running.get(group)).ifPresent(one -> one.replica().snapshots().want());
     }
 
-    public List<Answer.Progress> progress() {
+    public List<NodeAnswer.Progress> progress() {
         return new TreeMap<>(running).values().stream().map(one -> {
             DivisionInfo role = one.division().getInfo();
-            return new Answer.Progress(one.group(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
+            return new NodeAnswer.Progress(one.group(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
                     one.storedBytes(), nodesOf(one));
         }).toList();
     }
 
     /// The nodes that a group consists of, as far as this node knows; none if it has no replica.
     public List<Integer> voters(int group) {
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         return one == null ? List.of() : nodesOf(one);
     }
 
-    private static List<Integer> nodesOf(Running one) {
+    private static List<Integer> nodesOf(RunningReplica one) {
         return members(one).stream().map(Names::node).sorted().toList();
     }
 
@@ -243,8 +243,8 @@ public final class Groups implements AutoCloseable {
     }
 
     /// It waits for nothing, whatever the disk does.
-    public List<Vitals> vitals() {
-        return running.values().stream().filter(one -> !one.replica().isStopped()).map(Running::vitals).toList();
+    public List<ReplicaProgress> vitals() {
+        return running.values().stream().filter(one -> !one.replica().isStopped()).map(RunningReplica::vitals).toList();
     }
 
     /// Syncs the watermarks that have changed.
@@ -264,7 +264,7 @@ public final class Groups implements AutoCloseable {
     /// The groups whose structures at this node meet a condition.
     public List<Integer> where(Predicate<Structures> condition) {
         return running.values().stream().filter(one -> one.replica().contents() instanceof Structures structures
-                && condition.test(structures)).map(Running::group).toList();
+                && condition.test(structures)).map(RunningReplica::group).toList();
     }
 
     /// Sees that a replica of the group runs here.
@@ -272,7 +272,7 @@ public final class Groups implements AutoCloseable {
     /// @param first the group's first members if this node is one of them; otherwise none, and the replica waits for a leader
     public void ensure(int group, List<Layout.Member> first) {
         List<Layout.Member> founders = hasForgotten(group) ? List.of() : first;
-        Running known = running.get(group);
+        RunningReplica known = running.get(group);
         // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
         // One with a log also shows no members for a moment at each piece of a snapshot, and must not be restarted under that.
         if (known == null || !known.division().getInfo().isAlive()
@@ -282,7 +282,7 @@ public final class Groups implements AutoCloseable {
                     stop(group);
                     GroupFiles.recover(data.root(), group, data.identity());
                 }
-                Settings.hurry(server.getProperties(), node.timeouts(), true);
+                RatisSettings.hurry(server.getProperties(), node.timeouts(), true);
                 check(server.groupManagement(GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(),
                         RaftGroup.valueOf(Names.group(group), Names.peers(founders)), false)));
                 // The replica sends and takes no message until it is served.
@@ -313,7 +313,7 @@ public final class Groups implements AutoCloseable {
     }
 
     private void stop(int group) throws IOException {
-        Running stopped = running.remove(group);
+        RunningReplica stopped = running.remove(group);
         if (stopped != null) {
             stopped.inbox().close();
             stopped.stop();
@@ -328,13 +328,13 @@ public final class Groups implements AutoCloseable {
         }
     }
 
-    private static Set<RaftPeerId> members(Running one) {
+    private static Set<RaftPeerId> members(RunningReplica one) {
         return one.division().getRaftConf().getAllPeers().stream().map(RaftPeer::getId).collect(Collectors.toSet());
     }
 
     /// Whether the group consists of these members and no others, and this node has applied the entry that says so.
     public boolean consistsOf(int group, List<Layout.Member> wanted) {
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         if (one == null) {
             return false;
         }
@@ -346,7 +346,7 @@ public final class Groups implements AutoCloseable {
     /// Whether no reconfiguration or hand-over of the group is in progress here.
     public boolean isIdle(int group) {
         Future<?> chore = chores.get(group);
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         return (chore == null || chore.isDone()) && one != null && one.division().getRaftConf().getPreviousPeers().isEmpty();
     }
 
@@ -357,7 +357,7 @@ public final class Groups implements AutoCloseable {
         boolean stays = Names.peers(wanted).containsAll(Names.peers(List.of(self)));
         List<Layout.Member> next = stays ? wanted : Stream.concat(wanted.stream(), Stream.of(self)).toList();
         Set<RaftPeerId> ids = Names.peers(next).stream().map(RaftPeer::getId).collect(Collectors.toSet());
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         if (consistsOf(group, next)) {
             handOver(group, wanted.stream().map(Layout.Member::node).toList());
         } else if (one != null && (members(one).containsAll(ids) || one.prepareAdmission(node.clock().getAsLong()))) {
@@ -370,7 +370,7 @@ public final class Groups implements AutoCloseable {
     /// Steps down if a reconfiguration of the group cannot end, so that the next leader begins it anew. Ratis gives up on a new member only
     /// while the group takes no writes. It also does not restart its sender to such a member, which fails if a log file goes under it.
     public void abandonIfStuck(int group, List<Layout.Member> wanted) {
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         Future<?> chore = chores.get(group);
         if (one == null || chore == null || chore.isDone() || !one.proposer().isLeader()) {
             admitting.remove(group);
@@ -390,7 +390,7 @@ public final class Groups implements AutoCloseable {
 
     /// Begins to hand a group over to the first of `candidates` that is up to date and well, if this node leads it.
     public void handOver(int group, List<Integer> candidates) {
-        Running one = running.get(group);
+        RunningReplica one = running.get(group);
         if (one == null || !one.proposer().isLeader() || !isIdle(group)) {
             return;
         }
@@ -444,11 +444,11 @@ public final class Groups implements AutoCloseable {
 
     /// Lets time pass in the groups that this node leads, and takes the snapshots that are due in all.
     public void tick() {
-        running.values().forEach(Running::tick);
+        running.values().forEach(RunningReplica::tick);
         if (running.values().stream().anyMatch(one -> one.hasWork(SOON_MICROS) || !isIdle(one.group()))) {
             node.activity().note();
         }
-        Settings.hurry(server.getProperties(), node.timeouts(), node.clock().getAsLong() - startedNanos < HURRY.toNanos());
+        RatisSettings.hurry(server.getProperties(), node.timeouts(), node.clock().getAsLong() - startedNanos < HURRY.toNanos());
     }
 
     /// Hands all groups over that this node leads, and waits a moment for that.
@@ -465,7 +465,7 @@ public final class Groups implements AutoCloseable {
 
     @Override
     public void close() {
-        running.values().forEach(Running::stop);
+        running.values().forEach(RunningReplica::stop);
         node.tables().close();
         node.objects().close();
         try {

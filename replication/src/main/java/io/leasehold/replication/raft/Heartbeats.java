@@ -2,12 +2,12 @@ package io.leasehold.replication.raft;
 
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Timer;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Decoder;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ final class Heartbeats {
     private static final Timer ECHO_TIMER = Threads.timer("leasehold-heartbeat-echoes");
 
     private final Peers peers;
-    private final Surroundings node;
+    private final GroupContext node;
     /// By their members, each of which has a thread while it is here. Guarded by this.
     private final Map<Integer, List<LogAppender>> appenders = new HashMap<>();
 
@@ -54,7 +54,7 @@ final class Heartbeats {
         }
     }
 
-    Heartbeats(Peers peers, Surroundings node) {
+    Heartbeats(Peers peers, GroupContext node) {
         this.peers = peers;
         this.node = node;
     }
@@ -132,7 +132,7 @@ final class Heartbeats {
         Request.Raft call = new Request.Raft(Transport.HEARTBEATS,
                 new Encoder().list(beats, (out, beat) -> beat.encode(out)).bool(echoes).toBytes());
         byte[] request = new Request(peers.cluster(), Place.CATALOGUE.group(), call).encode();
-        if (peers.call(member, request, node.timeouts().append()).answer() instanceof Answer.Data(byte[] response)) {
+        if (peers.call(member, request, node.timeouts().append()).answer() instanceof NodeAnswer.Data(byte[] response)) {
             Iterator<Boolean> confirmed = Decoder.read(response, in -> in.list(Decoder::bool)).iterator();
             followers.removeIf(_ -> !confirmed.next());
             return followers;

@@ -25,7 +25,7 @@ final class LockExpiry {
         List<LockChange> due = new ArrayList<>();
         for (LockTable.Row row : rows) {
             long sinceNanos = seenNanos.getOrDefault(row, nowNanos);
-            if (nowNanos - sinceNanos >= Gate.waitNanos(row.termMillis())) {
+            if (nowNanos - sinceNanos >= LeaderLease.waitNanos(row.termMillis())) {
                 due.add(new LockChange.Expire(row.name(), row.index()));
             } else {
                 next.put(row, sinceNanos);

@@ -24,11 +24,11 @@ final class LogCache implements AutoCloseable {
     }
 
     void noteEntry(int length) {
-        if (openLength + length > Settings.SEGMENT_BYTES) {
+        if (openLength + length > RatisSettings.SEGMENT_BYTES) {
             closed.addLast(openBytes);
             openLength = 0;
             openBytes = 0;
-            if (closed.size() > Settings.CACHED_SEGMENTS) {
+            if (closed.size() > RatisSettings.CACHED_SEGMENTS) {
                 charge.add(-closed.removeFirst());
             }
         }

@@ -2,23 +2,23 @@ package io.leasehold.replication.raft;
 
 import com.google.common.collect.Comparators;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.replication.state.Catalogue;
+import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.Entry;
-import io.leasehold.replication.state.Held;
-import io.leasehold.replication.state.HeldMap;
-import io.leasehold.replication.state.HeldObject;
+import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.LockChange;
-import io.leasehold.replication.state.Machine;
+import io.leasehold.replication.state.MapReplicaState;
+import io.leasehold.replication.state.ObjectReplicaState;
+import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.LogPosition;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -54,7 +54,7 @@ public final class Proposer {
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
     /// An entry that is full takes so much of short requests along.
-    private static final int RIDERS_BYTES = Settings.ENTRY_BYTES / 2;
+    private static final int RIDERS_BYTES = RatisSettings.ENTRY_BYTES / 2;
     private static final int SHORT_BYTES = 16 << 10;
     private static final long FORGETTING_MICROS = 1_000_000;
 
@@ -62,12 +62,12 @@ public final class Proposer {
     private final RaftServer server;
     private final DivisionInfo role;
     private final Replica replica;
-    private final Surroundings node;
-    private final Gate gate;
+    private final GroupContext node;
+    private final LeaderLease gate;
     private final LogClock time;
     private final LockExpiry lockExpiry;
     private final ClientId client = ClientId.randomId();
-    private final Backlog<Pending> backlog = new Backlog<>(Settings.ENTRY_BYTES);
+    private final ProposalQueue<Pending> backlog = new ProposalQueue<>(RatisSettings.ENTRY_BYTES);
     private final Thread thread;
     private long calls;
     /// The last term whose id this node has logged.
@@ -88,13 +88,13 @@ public final class Proposer {
         }
     }
 
-    Proposer(int group, RaftServer server, DivisionInfo role, Replica replica, Surroundings node) {
+    Proposer(int group, RaftServer server, DivisionInfo role, Replica replica, GroupContext node) {
         this.group = group;
         this.server = server;
         this.role = role;
         this.replica = replica;
         this.node = node;
-        gate = new Gate(replica, node.clock());
+        gate = new LeaderLease(replica, node.clock());
         time = new LogClock(node.majorityMicros(), replica::timeMicros, node.clock());
         lockExpiry = new LockExpiry(node.clock());
         thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
@@ -114,7 +114,7 @@ public final class Proposer {
 
     /// The response of a node that cannot serve the group now.
     public Response redirect() {
-        return new Response(0, new Answer.NotLeader(Names.node(role.getLeaderId())));
+        return new Response(0, new NodeAnswer.NotLeader(Names.node(role.getLeaderId())));
     }
 
     /// Logs and applies a command.
@@ -128,8 +128,8 @@ public final class Proposer {
     /// Responds to a request that relies on an entry which this replica lacks. The replica may just lag, so it commits an entry first.
     public CompletableFuture<Response> refute(LogPosition since, int slot, Spec spec) {
         return propose(Command.repeatable(slot, new Operation.Count()), spec, 0).thenApply(response -> switch (response.answer()) {
-            case Answer.Value _ when !replica.history().has(since) -> new Response(response.timeMicros(), new Answer.Rewound());
-            case Answer.Value _, Answer.Unsure _ -> redirect();
+            case NodeAnswer.Value _ when !replica.history().has(since) -> new Response(response.timeMicros(), new NodeAnswer.Rewound());
+            case NodeAnswer.Value _, NodeAnswer.Unsure _ -> redirect();
             default -> response;
         });
     }
@@ -145,7 +145,7 @@ public final class Proposer {
 
     /// Ends the holds that nobody renews.
     void expireLocks() {
-        if (replica.contents() instanceof Catalogue catalogue) {
+        if (replica.contents() instanceof CatalogueState catalogue) {
             for (LockChange expiry : lockExpiry.due(catalogue.locks().rows().toList())) {
                 CompletableFuture<Response> _ = propose(expiry);
             }
@@ -154,13 +154,13 @@ public final class Proposer {
 
     /// Grants the right to read this node's copy of a structure for a while.
     public CompletableFuture<Response> authorise(int slot, Spec spec) {
-        Gate.Authority known = gate.authority();
+        LeaderLease.Authority known = gate.authority();
         if (known != null && known.isMostlyLeft(node.clock().getAsLong()) && replica.find(slot) != null) {
             return CompletableFuture.completedFuture(authority(slot, known));
         }
         CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(node.authorityMillis().getAsInt()), 0);
         return renewed.thenCompose(response -> {
-            if (!(response.answer() instanceof Answer.Value)) {
+            if (!(response.answer() instanceof NodeAnswer.Value)) {
                 return renewed;
             }
             // Any command says why a slot is empty.
@@ -169,25 +169,26 @@ public final class Proposer {
         });
     }
 
-    private Response authority(int slot, Gate.Authority authority) {
-        Held held = replica.find(slot);
+    private Response authority(int slot, LeaderLease.Authority authority) {
+        ReplicaState held = replica.find(slot);
         return held == null ? redirect() : new Response(time.micros(),
-                new Answer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
+                new NodeAnswer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
     }
 
     /// Runs a query on this node's copy of an object.
     public CompletableFuture<Response> query(Request.Query query, Spec spec) {
-        return read(query.slot(), spec, query.trustsClocks(), held -> ((HeldObject) held).query(query.operation()));
+        return read(query.slot(), spec, query.trustsClocks(), held -> ((ObjectReplicaState) held).query(query.operation()));
     }
 
     /// Reads the settings of a structure. It does not attach one, since that takes memory.
     public CompletableFuture<Response> settings(int slot, Spec listed) {
         if (replica.find(slot) != null) {
-            return read(slot, listed, true, held -> CompletableFuture.completedFuture(Held.describe(held.spec())));
+            return read(slot, listed, true, held -> CompletableFuture.completedFuture(ReplicaState.describe(held.spec())));
         }
         return propose(Command.repeatable(slot, new Operation.Count()), null, 0).thenApply(response -> switch (response.answer()) {
-            case Answer.Value _, Answer.Full _ ->
-                new Response(response.timeMicros(), Held.describe(Optional.ofNullable(replica.find(slot)).map(Held::spec).orElse(listed)));
+            case NodeAnswer.Value _, NodeAnswer.Full _ ->
+                new Response(response.timeMicros(), ReplicaState.describe(Optional.ofNullable(replica.find(slot)).map(ReplicaState::spec)
+                        .orElse(listed)));
             default -> response;
         });
     }
@@ -200,17 +201,18 @@ public final class Proposer {
     /// Reads the events of this node's copy of a map, or waits for one.
     public CompletableFuture<Response> events(Request.Events asked, Spec spec) {
         if (asked.waits()) {
-            return awaitHeld(asked.slot(), held -> ((HeldMap) held).lastEvent() != asked.sequence());
+            return awaitHeld(asked.slot(), held -> ((MapReplicaState) held).lastEvent() != asked.sequence());
         }
         return read(asked.slot(), spec, asked.trustsClocks(), held -> CompletableFuture.completedFuture(
-                new Answer.Data(((HeldMap) held).events(asked.sequence(), asked.withValues()).encode())));
+                new NodeAnswer.Data(((MapReplicaState) held).events(asked.sequence(), asked.withValues()).encode())));
     }
 
     /// A copy has all writes that were acknowledged before a read came if an authority has lasted since, or if an entry has been committed
     /// since. It holds only committed writes, so the authority need not outlast the read.
-    private CompletableFuture<Response> read(int slot, Spec spec, boolean trustsClocks, Function<Held, CompletableFuture<Answer>> reading) {
-        Gate.Authority known = gate.authority();
-        Held present = replica.find(slot);
+    private CompletableFuture<Response> read(int slot, Spec spec, boolean trustsClocks,
+            Function<ReplicaState, CompletableFuture<NodeAnswer>> reading) {
+        LeaderLease.Authority known = gate.authority();
+        ReplicaState present = replica.find(slot);
         long nowNanos = node.clock().getAsLong();
         if (trustsClocks && present != null && known != null && known.untilNanos() - nowNanos > 0) {
             if (!known.isMostlyLeft(nowNanos) && renewal.isDone()) {
@@ -222,9 +224,10 @@ public final class Proposer {
                 : propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
         CompletableFuture<Void> ended = new CompletableFuture<>();
         CompletableFuture<Response> result = cancelledBy(ended, proof).thenCompose(response -> switch (response.answer()) {
-            case Answer.Authority authority when authority.remainingNanos() <= 0 -> cancelledBy(ended, read(slot, spec, false, reading));
-            case Answer.Authority _, Answer.Value _ -> {
-                Held held = replica.find(slot);
+            case NodeAnswer.Authority authority when authority.remainingNanos() <= 0 ->
+                    cancelledBy(ended, read(slot, spec, false, reading));
+            case NodeAnswer.Authority _, NodeAnswer.Value _ -> {
+                ReplicaState held = replica.find(slot);
                 yield held == null ? CompletableFuture.completedFuture(redirect())
                         : cancelledBy(ended, respondWith(reading.apply(held)));
             }
@@ -234,7 +237,7 @@ public final class Proposer {
         return result;
     }
 
-    private CompletableFuture<Response> respondWith(CompletableFuture<Answer> answer) {
+    private CompletableFuture<Response> respondWith(CompletableFuture<NodeAnswer> answer) {
         CompletableFuture<Response> response = answer.thenApply(found -> new Response(replica.timeMicros(), found));
         if (!response.isDone()) {
             CompletableFuture<Response> _ = response.whenComplete((_, _) -> answer.cancel(false));
@@ -253,9 +256,9 @@ public final class Proposer {
         return awaitHeld(slot, held -> held.isReady(forRoom));
     }
 
-    private CompletableFuture<Response> awaitHeld(int slot, Predicate<Held> condition) {
+    private CompletableFuture<Response> awaitHeld(int slot, Predicate<ReplicaState> condition) {
         return await(() -> Optional.ofNullable(replica.find(slot)).map(condition::test).orElse(true), WATCH_TIMEOUT)
-                .thenApply(isReady -> new Response(0, new Answer.Value(isReady ? 1 : 0)));
+                .thenApply(isReady -> new Response(0, new NodeAnswer.Value(isReady ? 1 : 0)));
     }
 
     /// Completes with true when the replica meets a condition, and with false after `timeout`, which it limits.
@@ -272,7 +275,7 @@ public final class Proposer {
 
     /// A node that old lanes have filled refuses commands without an entry, and only an entry forgets lanes.
     private boolean mustForget() {
-        return node.room().applyAsLong(group) < Machine.SHORT_BYTES && time.micros() - replica.timeMicros() > FORGETTING_MICROS
+        return node.room().applyAsLong(group) < GroupStateMachine.SHORT_BYTES && time.micros() - replica.timeMicros() > FORGETTING_MICROS
                 && !replica.history().isEmpty() && replica.hasSpareLanes();
     }
 
@@ -307,7 +310,7 @@ public final class Proposer {
                 long term = awaitClock() ? gate.pass(role) : -1;
                 if (term < 0) {
                     refuse(batch);
-                } else if (batch.getFirst().bytes > Settings.ENTRY_BYTES) {
+                } else if (batch.getFirst().bytes > RatisSettings.ENTRY_BYTES) {
                     appendInPieces(term, batch.getFirst());
                 } else {
                     // One client's burst of long requests must not hold up the short ones of others.
@@ -336,7 +339,7 @@ public final class Proposer {
 
     private void append(long term, List<Pending> batch) throws InterruptedException {
         long startNanos = node.clock().getAsLong();
-        List<Answer> answers = submit(term, itemsOf(batch));
+        List<NodeAnswer> answers = submit(term, itemsOf(batch));
         long entryNanos = node.clock().getAsLong() - startNanos;
         int callers = batch.size() + backlog.size();
         respond(batch, answers);
@@ -360,7 +363,7 @@ public final class Proposer {
     private void appendInPieces(long term, Pending pending) {
         Command command = ((Entry.Run) pending.items.getLast()).command();
         // A retry that had to be logged again would time out as its first attempt has.
-        Answer earlier = replica.answerTo(command, term);
+        NodeAnswer earlier = replica.answerTo(command, term);
         if (earlier != null) {
             respond(pending, earlier);
             return;
@@ -368,9 +371,9 @@ public final class Proposer {
         Encoder out = new Encoder();
         command.encode(out);
         byte[] bytes = out.toBytes();
-        List<Answer> answers = List.of();
-        for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += Settings.ENTRY_BYTES) {
-            int to = Math.min(bytes.length, from + Settings.ENTRY_BYTES);
+        List<NodeAnswer> answers = List.of();
+        for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += RatisSettings.ENTRY_BYTES) {
+            int to = Math.min(bytes.length, from + RatisSettings.ENTRY_BYTES);
             List<Pending> riders = backlog.takeWithin(RIDERS_BYTES, RIDERS_BYTES);
             List<Entry.Item> items = itemsOf(riders);
             items.addAll(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
@@ -378,7 +381,7 @@ public final class Proposer {
             answers = submit(term, items);
             respond(riders, answers);
         }
-        respond(pending, answers.isEmpty() ? new Answer.Unsure() : answers.getLast());
+        respond(pending, answers.isEmpty() ? new NodeAnswer.Unsure() : answers.getLast());
     }
 
     private static List<Entry.Item> itemsOf(List<Pending> batch) {
@@ -387,16 +390,16 @@ public final class Proposer {
         return items;
     }
 
-    private void respond(List<Pending> batch, List<Answer> answers) {
+    private void respond(List<Pending> batch, List<NodeAnswer> answers) {
         int end = 0;
         for (Pending pending : batch) {
             end += pending.items.size();
-            respond(pending, answers.isEmpty() || pending.items.isEmpty() ? new Answer.Unsure() : answers.get(end - 1));
+            respond(pending, answers.isEmpty() || pending.items.isEmpty() ? new NodeAnswer.Unsure() : answers.get(end - 1));
         }
     }
 
-    private void respond(Pending pending, Answer answer) {
-        if (!answer.equals(Machine.DEFERRED)) {
+    private void respond(Pending pending, NodeAnswer answer) {
+        if (!answer.equals(GroupStateMachine.DEFERRED)) {
             pending.response.complete(new Response(replica.timeMicros(), answer));
         } else if (node.tables().payer().budget().isShortForCalls() || pending.response.isDone() || !backlog.add(pending, pending.bytes)) {
             // The client asks again, which it can only when it has taken the responses that fill the heap.
@@ -407,7 +410,7 @@ public final class Proposer {
     /// Appends an entry, and waits until this node has applied it.
     ///
     /// @return empty if this node cannot tell whether it counts
-    private List<Answer> submit(long term, List<Entry.Item> items) {
+    private List<NodeAnswer> submit(long term, List<Entry.Item> items) {
         long proposedNanos = node.clock().getAsLong();
         boolean namesTerm = term != namedTerm && isUpgraded();
         // The catalogue has no timers, and waits for the wall clocks: only those make its tokens grow through a restore.
@@ -419,7 +422,7 @@ public final class Proposer {
                 .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
                 .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry.encode()))).build();
         try {
-            List<Answer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
+            List<NodeAnswer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
                     : List.of();
             if (!answers.isEmpty() && entry.authorityMillis() > 0) {
                 gate.grant(term, proposedNanos, entry.authorityMillis());

@@ -5,16 +5,16 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Timer;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
-import io.leasehold.replication.state.Catalogue;
-import io.leasehold.replication.state.Contents;
+import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.Entry;
-import io.leasehold.replication.state.Held;
+import io.leasehold.replication.state.GroupContents;
+import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.LogHistory;
-import io.leasehold.replication.state.Machine;
+import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,14 +52,14 @@ public final class Replica extends BaseStateMachine {
     private static final Duration APPLIER_WAIT = Duration.ofSeconds(1);
 
     private final int group;
-    private final Surroundings node;
+    private final GroupContext node;
     private final Path root;
     private final LogCache cache;
     /// Held while the machine changes.
     private final ReentrantLock lock = new ReentrantLock();
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     /// `null` while a snapshot loads, and after the end.
-    private volatile @Nullable Machine machine;
+    private volatile @Nullable GroupStateMachine machine;
     /// When this replica last applied an authority, or something that may hide one.
     private volatile OptionalLong authorisedNanos = OptionalLong.empty();
     /// `null` until Ratis has opened the directory.
@@ -67,27 +67,27 @@ public final class Replica extends BaseStateMachine {
     private volatile boolean isStopped;
     private volatile @Nullable Export lastExport;
 
-    private record Storage(Promises promises, Snapshots snapshots) {
+    private record Storage(DurabilityBarrier promises, Snapshots snapshots) {
     }
 
     private record Watch(BooleanSupplier condition, CompletableFuture<Boolean> ready) {
     }
 
     /// The answers to an entry, which Ratis hands to the proposer in this process as they are.
-    record Applied(AtomicReference<List<Answer>> answers) implements Message {
+    record Applied(AtomicReference<List<NodeAnswer>> answers) implements Message {
         @Override
         public ByteString getContent() {
             return ByteString.EMPTY;
         }
 
         /// Empty if the entry did nothing. Ratis keeps this object for a while, but must not keep long values.
-        List<Answer> take() {
+        List<NodeAnswer> take() {
             return Objects.requireNonNull(answers.getAndSet(List.of()));
         }
     }
 
     /// @param root of the data directory
-    Replica(int group, Path root, Surroundings node) {
+    Replica(int group, Path root, GroupContext node) {
         this.group = group;
         this.node = node;
         this.root = root;
@@ -95,34 +95,34 @@ public final class Replica extends BaseStateMachine {
     }
 
     /// The contents of the group; `null` while it has none.
-    public @Nullable Contents contents() {
-        Machine now = machine;
+    public @Nullable GroupContents contents() {
+        GroupStateMachine now = machine;
         return now == null ? null : now.contents();
     }
 
     /// The structure in a slot, if the replica has it.
-    public @Nullable Held find(int slot) {
+    public @Nullable ReplicaState find(int slot) {
         return contents() instanceof Structures structures ? structures.find(slot) : null;
     }
 
     /// The entries that the replica has applied; none while a snapshot loads.
     public LogHistory history() {
-        Machine now = machine;
+        GroupStateMachine now = machine;
         return now == null ? new LogHistory() : now.history();
     }
 
     long timeMicros() {
-        Machine now = machine;
+        GroupStateMachine now = machine;
         return now == null ? 0 : now.timeMicros();
     }
 
     /// The answer that the leader of `term` may give to a retry without an entry; `null` if it has to log that.
-    @Nullable Answer answerTo(Command command, long term) {
+    @Nullable NodeAnswer answerTo(Command command, long term) {
         if (!Uninterruptibles.tryLockUninterruptibly(lock, APPLIER_WAIT)) {
             return null;
         }
         try {
-            Machine now = machine;
+            GroupStateMachine now = machine;
             // What this node has applied as a follower may still be missing from the copy that a later leader lets clients read.
             return now == null || isStopped || getLastAppliedTermIndex().getTerm() != term ? null : now.answerTo(command);
         } finally {
@@ -131,7 +131,7 @@ public final class Replica extends BaseStateMachine {
     }
 
     boolean hasSpareLanes() {
-        Machine now = machine;
+        GroupStateMachine now = machine;
         return now != null && now.hasSpareLanes();
     }
 
@@ -141,11 +141,11 @@ public final class Replica extends BaseStateMachine {
 
     /// The longest that such an authority lasts.
     int authorityMillis() {
-        Machine now = machine;
+        GroupStateMachine now = machine;
         return now == null ? Integer.MAX_VALUE : now.authorityMillis();
     }
 
-    Promises promises() {
+    DurabilityBarrier promises() {
         return Objects.requireNonNull(storage).promises;
     }
 
@@ -156,7 +156,8 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId id, RaftStorage files) throws IOException {
         super.initialize(server, id, files);
-        Promises promises = new Promises(Watermark.open(root, group), files.getMetadataFile(), node.activity(), this::fail);
+        DurabilityBarrier promises = new DurabilityBarrier(Watermark.open(root, group), files.getMetadataFile(), node.activity(),
+                this::fail);
         storage = new Storage(promises, new Snapshots(GroupFiles.of(root, group), promises));
         try {
             load();
@@ -204,7 +205,7 @@ public final class Replica extends BaseStateMachine {
         lock.lock();
         try {
             discard();
-            Machine fresh = new Machine(group == Place.CATALOGUE.group() ? new Catalogue()
+            GroupStateMachine fresh = new GroupStateMachine(group == Place.CATALOGUE.group() ? new CatalogueState()
                     : new Structures(node.tables(), node.objects()), node.tables().payer());
             // An authority in the snapshot was proposed before that existed, so the time of loading counts towards the wait for it.
             long startNanos = node.clock().getAsLong();
@@ -225,7 +226,7 @@ public final class Replica extends BaseStateMachine {
             // It would take all its structures for destroyed.
             export.cancel("its replica closes, or loads a snapshot");
         }
-        Machine old = machine;
+        GroupStateMachine old = machine;
         machine = null;
         if (old != null) {
             old.destroy();
@@ -235,10 +236,10 @@ public final class Replica extends BaseStateMachine {
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto logged = transaction.getLogEntry();
-        List<Answer> answers = List.of();
+        List<NodeAnswer> answers = List.of();
         lock.lock();
         try {
-            Machine now = machine;
+            GroupStateMachine now = machine;
             if (now != null && !isStopped) {
                 promises().beforeApply(TermIndex.valueOf(logged));
                 answers = apply(now, logged);
@@ -253,10 +254,10 @@ public final class Replica extends BaseStateMachine {
         return CompletableFuture.completedFuture(new Applied(new AtomicReference<>(answers)));
     }
 
-    private List<Answer> apply(Machine now, LogEntryProto logged) {
+    private List<NodeAnswer> apply(GroupStateMachine now, LogEntryProto logged) {
         ByteString bytes = logged.getStateMachineLogEntry().getLogData();
         Entry entry = Entry.decode(bytes.asReadOnlyByteBuffer());
-        List<Answer> answers = List.of();
+        List<NodeAnswer> answers = List.of();
         // A leader that is deposed and elected again may append what it prepared before it had to wait for the leader in between.
         if (entry.term() == logged.getTerm()) {
             answers = now.apply(entry, logged.getIndex());
@@ -309,7 +310,7 @@ public final class Replica extends BaseStateMachine {
     void snapshotIfDue(LongConsumer purge) {
         if (snapshots().isDue() && lock.tryLock()) {
             try {
-                Machine now = machine;
+                GroupStateMachine now = machine;
                 if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue())) {
                     snapshots().start(now.capture(), getLastAppliedTermIndex(), purge);
                 }
@@ -329,7 +330,7 @@ public final class Replica extends BaseStateMachine {
             if (last != null && export.repeats(last)) {
                 return true;
             }
-            Machine now = machine;
+            GroupStateMachine now = machine;
             if (now == null || isStopped || isExporting() || snapshots().isWriting() || snapshots().isDue()) {
                 return false;
             }

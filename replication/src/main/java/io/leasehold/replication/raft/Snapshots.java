@@ -6,8 +6,8 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.SnapshotFile;
 import io.leasehold.replication.disk.StoredSnapshot;
+import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.Image;
-import io.leasehold.replication.state.Machine;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// One is due when the log since the last is as long as that was. Disk use and the time of a restart are thus linear in the data.
 final class Snapshots implements StateMachineStorage {
     private static final System.Logger LOG = System.getLogger(Snapshots.class.getName());
-    private static final long LOG_BYTES_MIN = 2L * Settings.SEGMENT_BYTES;
+    private static final long LOG_BYTES_MIN = 2L * RatisSettings.SEGMENT_BYTES;
     /// As much as the longest value.
     private static final long OVERDUE_BYTES = 64 << 20;
     /// Replaying an entry takes about as long as loading so many bytes more.
@@ -51,7 +51,7 @@ final class Snapshots implements StateMachineStorage {
 
     private final Path directory;
     private final Path draft;
-    private final Promises promises;
+    private final DurabilityBarrier promises;
     private final AtomicLong logBytes = new AtomicLong();
     private volatile @Nullable SingleFileSnapshotInfo latest;
     /// The latest, if that was found damaged.
@@ -65,7 +65,7 @@ final class Snapshots implements StateMachineStorage {
     private volatile boolean isClosed;
 
     /// @param directory of the group
-    Snapshots(Path directory, Promises promises) {
+    Snapshots(Path directory, DurabilityBarrier promises) {
         this.directory = directory;
         this.promises = promises;
         draft = directory.resolve(SnapshotFile.DRAFT);
@@ -77,7 +77,7 @@ final class Snapshots implements StateMachineStorage {
     }
 
     /// Loads the latest snapshot, and returns its position; `null` if there is none.
-    @Nullable TermIndex load(Machine machine) throws IOException {
+    @Nullable TermIndex load(GroupStateMachine machine) throws IOException {
         List<StoredSnapshot> stored = StoredSnapshot.list(GroupFiles.snapshots(directory));
         if (stored.isEmpty()) {
             return null;

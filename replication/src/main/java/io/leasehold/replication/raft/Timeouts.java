@@ -1,7 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.collect.Comparators;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
 import java.time.Duration;
 
 /// The times that follow from a node's election timeout.
@@ -25,7 +25,7 @@ public record Timeouts(Duration election) {
 
     /// How long a node must wait to outlast a hold, whatever the clocks do.
     public Duration lockGrace() {
-        return Duration.ofNanos(Gate.waitNanos(lockMillis()));
+        return Duration.ofNanos(LeaderLease.waitNanos(lockMillis()));
     }
 
     /// A sync, an entry or a request to the control thread that takes longer is taken to hang.

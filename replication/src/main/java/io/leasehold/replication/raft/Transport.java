@@ -1,10 +1,10 @@
 package io.leasehold.replication.raft;
 
-import io.leasehold.replication.state.Catalogue;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
 import java.io.IOException;
 import java.io.Serial;
 import java.net.InetSocketAddress;
@@ -37,7 +37,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
-/// Sends the messages of Ratis as calls. [Inbox] is the other end. Thread-safe.
+/// Sends the messages of Ratis as calls. [RaftRpcHandler] is the other end. Thread-safe.
 public final class Transport implements RaftServerRpc {
     static final int VOTE = 1;
     static final int APPEND = 2;
@@ -50,8 +50,8 @@ public final class Transport implements RaftServerRpc {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
 
     private final Peers peers;
-    private final IntFunction<@Nullable Running> replicas;
-    private final Surroundings node;
+    private final IntFunction<@Nullable RunningReplica> replicas;
+    private final GroupContext node;
     private final Heartbeats heartbeats;
 
     /// What Ratis instantiates by its name.
@@ -101,7 +101,7 @@ public final class Transport implements RaftServerRpc {
     }
 
     /// @param replicas gives those that run, by their groups
-    Transport(Peers peers, IntFunction<@Nullable Running> replicas, Surroundings node) {
+    Transport(Peers peers, IntFunction<@Nullable RunningReplica> replicas, GroupContext node) {
         this.peers = peers;
         this.replicas = replicas;
         this.node = node;
@@ -124,8 +124,8 @@ public final class Transport implements RaftServerRpc {
 
     /// Only leaders and candidates send. One that cannot work falls silent, so that the others elect another, and Ratis has it step down.
     /// That needs nothing of this node: a hand-over would wait for locks that a hung sync may hold.
-    private Running sender(RaftRpcRequestProto header) throws Undelivered {
-        Running sender = replicas.apply(groupOf(header));
+    private RunningReplica sender(RaftRpcRequestProto header) throws Undelivered {
+        RunningReplica sender = replicas.apply(groupOf(header));
         if (sender == null || !node.condition().get().mayLead(groupOf(header))) {
             throw new Undelivered("this node cannot lead group " + groupOf(header) + " now", null);
         }
@@ -134,9 +134,9 @@ public final class Transport implements RaftServerRpc {
 
     /// @param term must be durable here first; 0 for a candidate, whose own vote counts only once it leads
     private byte[] send(int method, RaftRpcRequestProto header, long term, MessageLite message, Duration timeout) throws Undelivered {
-        Promises promises = sender(header).replica().promises();
+        DurabilityBarrier promises = sender(header).replica().promises();
         byte[] request = new Request(cluster(), groupOf(header), new Request.Raft(method, message.toByteArray())).encode();
-        Answer answer;
+        NodeAnswer answer;
         try {
             if (term > 0) {
                 promises.keepTerm(term);
@@ -145,7 +145,7 @@ public final class Transport implements RaftServerRpc {
         } catch (RuntimeException e) {
             throw new Undelivered(e.getMessage(), e);
         }
-        if (answer instanceof Answer.Data(byte[] reply)) {
+        if (answer instanceof NodeAnswer.Data(byte[] reply)) {
             return reply;
         }
         throw new Undelivered(header.getReplyId().toStringUtf8() + " answered " + answer, null);
@@ -153,8 +153,8 @@ public final class Transport implements RaftServerRpc {
 
     /// A follower that knows its cluster takes no message without the id, and the keeper learns that only in its next round.
     private long cluster() {
-        Running names = peers.cluster() == 0 ? replicas.apply(Place.CATALOGUE.group()) : null;
-        if (names != null && names.replica().contents() instanceof Catalogue catalogue) {
+        RunningReplica names = peers.cluster() == 0 ? replicas.apply(Place.CATALOGUE.group()) : null;
+        if (names != null && names.replica().contents() instanceof CatalogueState catalogue) {
             peers.adopt(catalogue.layout());
         }
         return peers.cluster();
@@ -188,11 +188,11 @@ public final class Transport implements RaftServerRpc {
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) throws IOException {
         RaftRpcRequestProto header = request.getServerRequest();
         int follower = addresseeOf(header);
-        Transfers transfers;
+        SnapshotTransfers transfers;
         try {
             transfers = sender(header).transfers();
         } catch (Undelivered e) {
-            Transfers.pause(node.timeouts().election());
+            SnapshotTransfers.pause(node.timeouts().election());
             throw e;
         }
         boolean isFirst = request.getSnapshotChunk().getRequestIndex() == 0;

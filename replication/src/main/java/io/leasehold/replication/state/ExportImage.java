@@ -1,6 +1,6 @@
 package io.leasehold.replication.state;
 
-import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.admin.backup.ExportWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ final class ExportImage implements Image {
     ExportImage(Structures structures, List<Integer> slots, long timeMicros) {
         this.structures = structures;
         for (int slot : new TreeSet<>(slots)) {
-            Held held = structures.find(slot);
+            ReplicaState held = structures.find(slot);
             if (structures.isDropped(slot)) {
                 dropped.add(slot);
             } else {
@@ -40,7 +40,7 @@ final class ExportImage implements Image {
             } catch (RuntimeException | Error e) {
                 switch (structures.find(slot)) {
                     case null -> out.endDestroyed(slot);
-                    case HeldObject _ -> out.endFailed(slot, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+                    case ObjectReplicaState _ -> out.endFailed(slot, Objects.requireNonNullElse(e.getMessage(), e.toString()));
                     default -> throw e;
                 }
             }

@@ -2,11 +2,11 @@ package io.leasehold.replication.state;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Decoder;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.UUID;
@@ -62,12 +62,12 @@ public final class LockTable {
     }
 
     /// An answer with the present hold of a lock.
-    public Answer answer(String name, boolean isMet) {
+    public NodeAnswer answer(String name, boolean isMet) {
         Row row = byName.get(name);
-        return new Answer.Lock(isMet, row == null ? 0 : row.token, row == null ? 0 : row.termMillis, layout.get().version());
+        return new NodeAnswer.Lock(isMet, row == null ? 0 : row.token, row == null ? 0 : row.termMillis, layout.get().version());
     }
 
-    Answer apply(LockChange change, Moment now) {
+    NodeAnswer apply(LockChange change, ApplyContext now) {
         return switch (change) {
             case LockChange.Grant grant -> grant(grant, now);
             case LockChange.Renew(String name, UUID holder, long token) -> renew(name, row -> row.isOf(holder, token), now);
@@ -78,19 +78,19 @@ public final class LockTable {
         };
     }
 
-    private Answer grant(LockChange.Grant grant, Moment now) {
+    private NodeAnswer grant(LockChange.Grant grant, ApplyContext now) {
         if (!isReplicated || !isFree(grant.name())) {
             return renew(grant.name(), row -> row.holder.equals(grant.holder()), now);
         }
         if (principals.size() >= HOLDS_MAX || principals.count(grant.principal()) >= grant.holdsMax()) {
-            return new Answer.Full();
+            return new NodeAnswer.Full();
         }
         add(new Row(grant.name(), grant.holder(), grant.principal(), nextToken(now), grant.termMillis(), now.index));
         return answer(grant.name(), true);
     }
 
     /// The time makes tokens grow even from one cluster to its replacement, as after a restore.
-    private long nextToken(Moment now) {
+    private long nextToken(ApplyContext now) {
         lastToken = Math.max(lastToken + 1, TOKEN_BASE + now.timeMicros);
         return lastToken;
     }
@@ -100,13 +100,13 @@ public final class LockTable {
         principals.add(row.principal);
     }
 
-    private Answer renew(String name, Predicate<Row> isMeant, Moment now) {
+    private NodeAnswer renew(String name, Predicate<Row> isMeant, ApplyContext now) {
         Optional<Row> meant = Optional.ofNullable(byName.get(name)).filter(isMeant);
         meant.ifPresent(row -> byName.put(name, new Row(name, row.holder, row.principal, row.token, row.termMillis, now.index)));
         return answer(name, meant.isPresent());
     }
 
-    private Answer end(String name, Predicate<Row> isMeant) {
+    private NodeAnswer end(String name, Predicate<Row> isMeant) {
         Optional<Row> meant = Optional.ofNullable(byName.get(name)).filter(isMeant);
         meant.ifPresent(row -> {
             byName.remove(name);
@@ -115,9 +115,9 @@ public final class LockTable {
         return answer(name, meant.isPresent());
     }
 
-    private Answer replicate(boolean isOn, Moment now) {
+    private NodeAnswer replicate(boolean isOn, ApplyContext now) {
         if (!isOn && lastToken != 0) {
-            return new Answer.Invalid("locks stay replicated: the cluster has granted one, and unreplicated ones have lower tokens");
+            return new NodeAnswer.Invalid("locks stay replicated: the cluster has granted one, and unreplicated ones have lower tokens");
         }
         if (!isOn) {
             end(UNREPLICATED, _ -> true);

@@ -4,11 +4,11 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.lease.internal.ledger.Purpose;
-import io.leasehold.structures.internal.map.MapScan;
-import io.leasehold.structures.internal.map.ReplicaTable;
-import io.leasehold.structures.internal.replicated.protocol.Decoder;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +38,7 @@ final class Rows {
     private final Tables tables;
     private final String name;
     private final String heap;
-    private final ReplicaTable table;
+    private final TableWriter table;
     private final Map<Key, Touched> touched = new HashMap<>();
     private long touchedBytes;
     private final List<byte[]> expected = new ArrayList<>();
@@ -270,7 +270,7 @@ final class Rows {
         }
 
         byte @Nullable [] get(byte[] key) {
-            byte[] now = read(() -> table.getAll(List.of(key))).getFirst();
+            byte[] now = read(() -> table.reader().getAll(List.of(key))).getFirst();
             Pieces old = kept.get(new Key(key));
             return old == null ? now : old.length() == 0 ? null : old.joined();
         }
@@ -279,7 +279,7 @@ final class Rows {
         /// after the scan has passed it thus appears twice, with the same row.
         void forEach(BiConsumer<byte[], byte[]> action) {
             ReplicaTable.Scan scan = new ReplicaTable.Scan();
-            Supplier<List<MapScan.Found<byte[], byte[]>>> next = () -> scan.next(table);
+            Supplier<List<MapScan.Found<byte[], byte[]>>> next = () -> scan.next(table.reader());
             for (List<MapScan.Found<byte[], byte[]>> group = read(next); !group.isEmpty(); group = read(next)) {
                 group.stream().filter(found -> !kept.containsKey(new Key(found.key().value())))
                         .forEach(found -> action.accept(found.key().value(), found.value().value()));
@@ -375,7 +375,7 @@ final class Rows {
     void destroy() {
         isDestroyed = true;
         grow(-storedBytes.get());
-        table.close();
+        table.reader().close();
         tables.destroy(heap);
     }
 }

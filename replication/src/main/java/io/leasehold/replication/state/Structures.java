@@ -4,12 +4,12 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import io.leasehold.replication.objects.ObjectHost;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Decoder;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The structures of a group, by their slots. Only the applier changes them, and other threads may use the public methods.
-public final class Structures extends Contents {
+public final class Structures extends GroupContents {
     /// What an empty structure takes of the node: its root, its first subtable and its first chunks.
     private static final long EMPTY_BYTES = 64 << 10;
     /// What it takes of the Java heap, with the handle of its table.
@@ -29,11 +29,11 @@ public final class Structures extends Contents {
     private final Tables tables;
     private final ObjectHost host;
     /// In the order of the slots, so that all replicas expire alike.
-    private final Map<Integer, Held> bySlot = new ConcurrentSkipListMap<>();
+    private final Map<Integer, ReplicaState> bySlot = new ConcurrentSkipListMap<>();
     private final RangeSet<Integer> dropped = TreeRangeSet.create();
-    private final Set<Held> touched = new LinkedHashSet<>();
+    private final Set<ReplicaState> touched = new LinkedHashSet<>();
     /// The structure that [#touch] has found last in this entry.
-    private @Nullable Held latest;
+    private @Nullable ReplicaState latest;
     /// No structure has anything due before this.
     private volatile long dueMicros = Long.MAX_VALUE;
     private long count;
@@ -43,7 +43,7 @@ public final class Structures extends Contents {
         this.host = host;
     }
 
-    public @Nullable Held find(int slot) {
+    public @Nullable ReplicaState find(int slot) {
         return bySlot.get(slot);
     }
 
@@ -55,8 +55,8 @@ public final class Structures extends Contents {
         return Set.copyOf(bySlot.keySet());
     }
 
-    public List<HeldObject> objects() {
-        return bySlot.values().stream().filter(HeldObject.class::isInstance).map(HeldObject.class::cast).toList();
+    public List<ObjectReplicaState> objects() {
+        return bySlot.values().stream().filter(ObjectReplicaState.class::isInstance).map(ObjectReplicaState.class::cast).toList();
     }
 
     public boolean hasSuspendedObject() {
@@ -78,12 +78,12 @@ public final class Structures extends Contents {
     }
 
     @Override
-    void advance(Moment now) {
+    void advance(ApplyContext now) {
         if (now.forgetsEarly()) {
             objects().forEach(object -> object.forgetSpare(now.timeMicros));
         }
         if (dueMicros <= now.timeMicros) {
-            for (Held held : bySlot.values()) {
+            for (ReplicaState held : bySlot.values()) {
                 if (held.dueMicros() <= now.timeMicros) {
                     held.expire(now);
                     touched.add(held);
@@ -94,18 +94,18 @@ public final class Structures extends Contents {
     }
 
     private void findDue() {
-        dueMicros = bySlot.values().stream().mapToLong(Held::dueMicros).min().orElse(Long.MAX_VALUE);
+        dueMicros = bySlot.values().stream().mapToLong(ReplicaState::dueMicros).min().orElse(Long.MAX_VALUE);
     }
 
     @Override
-    void attach(Entry.Attach attach, Moment now) {
+    void attach(Entry.Attach attach, ApplyContext now) {
         if (!bySlot.containsKey(attach.slot()) && !dropped.contains(attach.slot()) && now.reserve(EMPTY_BYTES)) {
             add(attach);
         }
     }
 
-    private Held add(Entry.Attach attach) {
-        Held held = Held.create(attach, tables, host);
+    private ReplicaState add(Entry.Attach attach) {
+        ReplicaState held = ReplicaState.create(attach, tables, host);
         tables.noteGrowth(EMPTY_BYTES);
         bySlot.put(attach.slot(), held);
         count++;
@@ -114,13 +114,13 @@ public final class Structures extends Contents {
 
     @Override
     void expect(Command command) {
-        if (command.operation() instanceof Operation.Edits edits && touch(command.slot()) instanceof HeldMap map) {
+        if (command.operation() instanceof Operation.Edits edits && touch(command.slot()) instanceof MapReplicaState map) {
             map.expect(edits.edits());
         }
     }
 
     /// Most items of an entry are for one structure.
-    private @Nullable Held touch(int slot) {
+    private @Nullable ReplicaState touch(int slot) {
         if (latest == null || latest.origin.slot() != slot) {
             latest = bySlot.get(slot);
             if (latest != null) {
@@ -131,23 +131,23 @@ public final class Structures extends Contents {
     }
 
     @Override
-    Answer execute(int slot, Operation operation, Moment now) {
+    NodeAnswer execute(int slot, Operation operation, ApplyContext now) {
         if (operation instanceof Operation.Drop) {
             dropped.add(Range.closedOpen(slot, slot + 1));
             remove(slot);
-            return new Answer.Value(0);
+            return new NodeAnswer.Value(0);
         }
-        Held held = touch(slot);
+        ReplicaState held = touch(slot);
         if (held == null) {
             // The leader attaches a structure before its first command, so only a lack of room leaves a slot empty.
-            return dropped.contains(slot) ? new Answer.Missing("it was destroyed") : new Answer.Full();
+            return dropped.contains(slot) ? new NodeAnswer.Missing("it was destroyed") : new NodeAnswer.Full();
         }
         return operation instanceof Operation.Configure change ? held.configure(change, now) : held.execute(operation, now);
     }
 
     @Override
-    List<Answer> invoke(int slot, List<Command> commands, Moment now) {
-        if (bySlot.get(slot) instanceof HeldObject object) {
+    List<NodeAnswer> invoke(int slot, List<Command> commands, ApplyContext now) {
+        if (bySlot.get(slot) instanceof ObjectReplicaState object) {
             touched.add(object);
             return object.invoke(commands, now);
         }
@@ -155,7 +155,7 @@ public final class Structures extends Contents {
     }
 
     private void remove(int slot) {
-        Held held = bySlot.remove(slot);
+        ReplicaState held = bySlot.remove(slot);
         if (held != null) {
             touched.remove(held);
             latest = null;
@@ -167,7 +167,7 @@ public final class Structures extends Contents {
 
     @Override
     void flush() {
-        for (Held held : touched) {
+        for (ReplicaState held : touched) {
             held.flush();
             dueMicros = Math.min(dueMicros, held.dueMicros());
         }
@@ -179,8 +179,8 @@ public final class Structures extends Contents {
     Image capture() {
         Encoder header = new Encoder().list(dropped.asRanges(), (out, range) -> out.i32(range.lowerEndpoint()).i32(range.upperEndpoint()))
                 .list(bySlot.values(), (out, held) -> held.spec().encode(out.i32(held.origin.slot()).i32(held.origin.seed())));
-        return Image.concat(Stream.concat(Stream.of(Image.of(List.of(header.toBytes()))), bySlot.values().stream().map(Held::capture))
-                .toList());
+        return Image.concat(Stream.concat(Stream.of(Image.of(List.of(header.toBytes()))), bySlot.values().stream()
+                .map(ReplicaState::capture)).toList());
     }
 
     @Override

@@ -7,8 +7,8 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.ledger.Payer;
-import io.leasehold.structures.internal.map.ReplicaTable;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -89,8 +89,8 @@ public final class Tables {
         return new AccessPolicy.Target(isMemory ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, heap.substring(slash + 1));
     }
 
-    ReplicaTable create(String heap, int seed) {
-        return get(() -> ReplicaTable.create(session.successor(Duration.ZERO), heap, seed, pacing));
+    TableWriter create(String heap, int seed) {
+        return get(() -> new TableWriter(session.successor(Duration.ZERO), heap, seed, pacing));
     }
 
     void destroy(String heap) {

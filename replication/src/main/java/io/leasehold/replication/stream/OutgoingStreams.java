@@ -12,7 +12,7 @@ import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
-import io.leasehold.structures.internal.replicated.Peers;
+import io.leasehold.structures.internal.client.cluster.Peers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -8,10 +8,10 @@ import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.TestCluster;
-import io.leasehold.structures.internal.replicated.Peers;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import java.io.IOException;
@@ -84,7 +84,7 @@ final class DeposedFounderTest {
         Await.until(LONG, "node 0 has applied the log", () -> replicas().getFirst().applied() == log.length - 1);
     }
 
-    private List<Answer.Progress> replicas() {
+    private List<NodeAnswer.Progress> replicas() {
         return peers.describe(0, LONG).orElseThrow().replicas();
     }
 
@@ -95,9 +95,9 @@ final class DeposedFounderTest {
                 .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(Names.group(GROUP).toByteString())).build();
         byte[] message = AppendEntriesRequestProto.newBuilder().setServerRequest(header).setLeaderTerm(term).setLeaderCommit(committed)
                 .addAllEntries(List.of(entries)).build().toByteArray();
-        Answer answer = peers.call(0, new Request(0, GROUP, new Request.Raft(Transport.APPEND, message)).encode(), LONG).answer();
-        assertThat(answer).isInstanceOf(Answer.Data.class);
-        AppendEntriesReplyProto reply = AppendEntriesReplyProto.parseFrom(((Answer.Data) answer).bytes());
+        NodeAnswer answer = peers.call(0, new Request(0, GROUP, new Request.Raft(Transport.APPEND, message)).encode(), LONG).answer();
+        assertThat(answer).isInstanceOf(NodeAnswer.Data.class);
+        AppendEntriesReplyProto reply = AppendEntriesReplyProto.parseFrom(((NodeAnswer.Data) answer).bytes());
         assertThat(reply.getResult()).isEqualTo(AppendResult.SUCCESS);
         return reply;
     }

@@ -2,14 +2,14 @@ package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,26 +24,26 @@ final class LockTableTest {
     private static final UUID FIRST = new UUID(1, 2);
     private static final UUID SECOND = new UUID(3, 4);
 
-    private Machine machine = new Machine(new Catalogue(), Payers.unlimited());
+    private GroupStateMachine machine = new GroupStateMachine(new CatalogueState(), Payers.unlimited());
     private long index;
     private long wallMicros = 1;
 
     /// Each item goes through the bytes of the log, and each state through a snapshot.
-    private Answer apply(Entry.Item item) {
+    private NodeAnswer apply(Entry.Item item) {
         Entry entry = Entry.decode(ByteBuffer.wrap(new Entry(1, wallMicros, 0, List.of(item)).encode()));
-        Answer answer = machine.apply(entry, ++index).getFirst();
+        NodeAnswer answer = machine.apply(entry, ++index).getFirst();
         List<byte[]> records = new ArrayList<>();
         machine.capture().writeTo(records::add);
-        machine = new Machine(new Catalogue(), Payers.unlimited());
+        machine = new GroupStateMachine(new CatalogueState(), Payers.unlimited());
         machine.load(records.iterator()::next);
         return answer;
     }
 
-    private Answer.Lock change(LockChange change) {
-        return (Answer.Lock) apply(new Entry.OnLocks(change));
+    private NodeAnswer.Lock change(LockChange change) {
+        return (NodeAnswer.Lock) apply(new Entry.OnLocks(change));
     }
 
-    private Answer.Lock grant(UUID holder) {
+    private NodeAnswer.Lock grant(UUID holder) {
         return change(new LockChange.Grant("a", holder, "p", 1, 5));
     }
 
@@ -53,7 +53,7 @@ final class LockTableTest {
         long token = grant(FIRST).token();
         long granted = index;
         assertThat(token).as("a token of 0.2.0 in 2100").isGreaterThan(Instant.parse("2100-01-01T00:00:00Z").toEpochMilli() * 1000);
-        assertThat(grant(FIRST)).isEqualTo(new Answer.Lock(true, token, 5, 0));
+        assertThat(grant(FIRST)).isEqualTo(new NodeAnswer.Lock(true, token, 5, 0));
         wallMicros += TimeUnit.DAYS.toMicros(1);
         assertThat(List.of(new LockChange.Expire("a", granted), new LockChange.Release("a", SECOND, token),
                 new LockChange.Destroy("a", token - 1))).noneMatch(stale -> change(stale).isMet());
@@ -68,11 +68,11 @@ final class LockTableTest {
     @Test
     void aClusterThatHasServedClientsWaitsOutTheirUnreplicatedHolds() {
         apply(new Entry.Run(Command.repeatable(0, new Operation.Found(1, List.of(new Layout.Member(0, 0, "h:1", 0, false))))));
-        assertThat(apply(new Entry.Run(LockRequest.PROBE))).isInstanceOf(Answer.Listing.class);
+        assertThat(apply(new Entry.Run(LockRequest.PROBE))).isInstanceOf(NodeAnswer.Listing.class);
         assertThat(grant(FIRST).isMet()).isFalse();
         change(new LockChange.Replicate(true));
         long begun = index;
-        assertThat(apply(new Entry.Run(LockRequest.PROBE))).isInstanceOf(Answer.Data.class);
+        assertThat(apply(new Entry.Run(LockRequest.PROBE))).isInstanceOf(NodeAnswer.Data.class);
         assertThat(grant(FIRST).isMet()).isFalse();
         change(new LockChange.Expire("", begun));
         change(new LockChange.Replicate(true));
@@ -90,7 +90,8 @@ final class LockTableTest {
                 new LockRequest.Await("a", 3), "05" + name + "00000003", new LockRequest.Names("a", 3), "06" + name + "00000003",
                 new LockRequest.Replicate(true), "0701").forEach((request, hex) ->
                         assertThat(new Request(0, 0, new Request.OnLocks(request)).encode()).asHexString().endsWith("12" + hex));
-        assertThat(new Response(0, new Answer.Lock(true, 3, 4, 3)).encode()).asHexString().endsWith("2001" + three + "00000004" + three);
+        assertThat(new Response(0, new NodeAnswer.Lock(true, 3, 4, 3)).encode()).asHexString().endsWith("2001" + three + "00000004"
+                + three);
         Map.of(new LockChange.Grant("a", FIRST, "a", 3, 4), "01" + name + holder + name + "0000000300000004",
                 new LockChange.Renew("a", FIRST, 3), "02" + name + holder + three,
                 new LockChange.Release("a", FIRST, 3), "03" + name + holder + three, new LockChange.Destroy("a", 3), "04" + name + three,
@@ -100,7 +101,7 @@ final class LockTableTest {
         grant(FIRST);
         String token = "0010000000000002";
         Encoder out = new Encoder();
-        ((Catalogue) machine.contents()).locks().encode(out);
+        ((CatalogueState) machine.contents()).locks().encode(out);
         assertThat(out.toBytes()).asHexString()
                 .isEqualTo("01" + token + "00000001" + name + holder + "0000000170" + token + "00000005" + "0000000000000002");
     }

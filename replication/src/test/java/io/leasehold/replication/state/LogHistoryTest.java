@@ -2,12 +2,12 @@ package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.LogPosition;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// What a catalogue does with the ids of terms. Each entry goes through its bytes, and each state through a snapshot.
 final class LogHistoryTest {
-    private Machine machine = new Machine(new Catalogue(), Payers.unlimited());
+    private GroupStateMachine machine = new GroupStateMachine(new CatalogueState(), Payers.unlimited());
     private long index;
 
     @BeforeEach
@@ -29,8 +29,8 @@ final class LogHistoryTest {
         return new Entry.Run(Command.repeatable(0, operation));
     }
 
-    private Answer apply(Entry.Item item) {
-        Answer answer = machine.apply(Entry.decode(ByteBuffer.wrap(new Entry(1, 1, 0, List.of(item)).encode())), ++index).getFirst();
+    private NodeAnswer apply(Entry.Item item) {
+        NodeAnswer answer = machine.apply(Entry.decode(ByteBuffer.wrap(new Entry(1, 1, 0, List.of(item)).encode())), ++index).getFirst();
         load(snapshot(), index);
         return answer;
     }
@@ -42,14 +42,14 @@ final class LogHistoryTest {
     }
 
     private void load(List<byte[]> records, long lastIndex) {
-        machine = new Machine(new Catalogue(), Payers.unlimited());
+        machine = new GroupStateMachine(new CatalogueState(), Payers.unlimited());
         machine.load(records.iterator()::next);
         index = lastIndex;
     }
 
     private int create(String name) {
         Operation create = new Operation.Create(new Spec(Spec.Kind.COUNTER, name, List.of(), Long.BYTES, 0), 1, List.of(), 1);
-        return ((Answer.Listing) apply(run(create))).structure().orElseThrow().places().getFirst().slot();
+        return ((NodeAnswer.Listing) apply(run(create))).structure().orElseThrow().places().getFirst().slot();
     }
 
     @Test
@@ -74,7 +74,7 @@ final class LogHistoryTest {
     @Test
     void neitherTheTermsNorTheSkipsGrowWithoutBound() {
         LogHistory history = new LogHistory();
-        Slots slots = new Slots();
+        SlotChooser slots = new SlotChooser();
         Random random = new Random(1);
         int next = 0;
         for (int term = 1; term <= 100_000; term++) {

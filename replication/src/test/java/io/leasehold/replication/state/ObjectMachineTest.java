@@ -12,10 +12,10 @@ import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.ObjectType;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
@@ -57,13 +57,13 @@ final class ObjectMachineTest {
             new Tables(CLIENT.session(), Payers.unlimited(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
     private final AtomicLong nanos = new AtomicLong();
     private long changeNanos = 1_000_000;
-    private Machine machine = machine(Duration.ofMinutes(1), LEDGER);
+    private GroupStateMachine machine = machine(Duration.ofMinutes(1), LEDGER);
     private long roomBytes = 1 << 30;
     private long timeMicros = 1;
     private long lanes;
 
-    private Machine machine(Duration stallMax, ObjectType<?, ?, ?>... types) {
-        return new Machine(new Structures(tables, new ObjectHost(List.of(types), 4, stallMax,
+    private GroupStateMachine machine(Duration stallMax, ObjectType<?, ?, ?>... types) {
+        return new GroupStateMachine(new Structures(tables, new ObjectHost(List.of(types), 4, stallMax,
                 () -> nanos.addAndGet(changeNanos))), tables.payer());
     }
 
@@ -84,10 +84,10 @@ final class ObjectMachineTest {
                 .map(ObjectMachineTest::outcome).toList();
     }
 
-    private static Object outcome(Answer answer) {
+    private static Object outcome(NodeAnswer answer) {
         return switch (answer) {
-            case Answer.Data data -> Codec.LONG.decode(MemorySegment.ofArray(data.bytes()));
-            case Answer.Failed failed -> failed.mayHaveChanged() ? LeaseException.Effect.UNKNOWN : LeaseException.Effect.NONE;
+            case NodeAnswer.Data data -> Codec.LONG.decode(MemorySegment.ofArray(data.bytes()));
+            case NodeAnswer.Failed failed -> failed.mayHaveChanged() ? LeaseException.Effect.UNKNOWN : LeaseException.Effect.NONE;
             default -> answer;
         };
     }
@@ -100,8 +100,8 @@ final class ObjectMachineTest {
         return apply(Stream.of(steps).map(this::item).toList());
     }
 
-    private HeldObject object() {
-        return (HeldObject) ((Structures) machine.contents()).find(OBJECT);
+    private ObjectReplicaState object() {
+        return (ObjectReplicaState) ((Structures) machine.contents()).find(OBJECT);
     }
 
     private Object query(Step step) {
@@ -165,7 +165,7 @@ final class ObjectMachineTest {
 
     @Test
     void aQueryRunsThroughTheEntriesThatDoNotAffectIt() {
-        CompletableFuture<Answer> slow = object().query(ArrayCodec.encode(STEPS, Step.of(Verb.STALL_QUERY, 0)));
+        CompletableFuture<NodeAnswer> slow = object().query(ArrayCodec.encode(STEPS, Step.of(Verb.STALL_QUERY, 0)));
         Await.until(Duration.ofMinutes(1), "the query runs", Ledger.STALLED::hasQueuedThreads);
 
         assertThat(List.of(run(Step.of(Verb.MIX, 1)), run(Step.of(Verb.MIX, 1)))).containsExactly(List.of(1L), List.of(32L));
@@ -183,7 +183,7 @@ final class ObjectMachineTest {
         Ledger.STALLED.release();
 
         assertThat(entry.join()).containsExactly(1L, 32L);
-        assertThat(results).containsExactly(0L, new Answer.Unsure());
+        assertThat(results).containsExactly(0L, new NodeAnswer.Unsure());
     }
 
     @Test
@@ -201,7 +201,7 @@ final class ObjectMachineTest {
         load(snapshot(() -> { }), LEDGER);
         assertThat(apply(List.of(mix, failing, mix, failing))).isEqualTo(first);
         timeMicros += TimeUnit.MINUTES.toMicros(11);
-        assertThat(apply(List.of(mix))).containsExactly(new Answer.Forgotten());
+        assertThat(apply(List.of(mix))).containsExactly(new NodeAnswer.Forgotten());
         assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(32L);
     }
 
@@ -211,7 +211,7 @@ final class ObjectMachineTest {
 
     @Test
     void aRestoreOutlastsRetriesAndASnapshot_andNobodySeesItHalfway() {
-        Answer done = new Answer.Value(0);
+        NodeAnswer done = new NodeAnswer.Value(0);
         Entry.Item first = piece(0, Longs.toByteArray(7));
         assertThat(apply(List.of(first, item(Step.of(Verb.MIX, 0)), first))).containsExactly(done, LeaseException.Effect.NONE, done);
         List<byte[]> records = snapshot(() -> { });
@@ -226,10 +226,10 @@ final class ObjectMachineTest {
 
     @Test
     void anObjectThatWasEverUsedTakesNoSnapshot() {
-        assertThat(apply(List.of(item(Step.of(Verb.MIX, 0)), piece(0, new byte[128])))).last().isInstanceOf(Answer.Invalid.class);
+        assertThat(apply(List.of(item(Step.of(Verb.MIX, 0)), piece(0, new byte[128])))).last().isInstanceOf(NodeAnswer.Invalid.class);
         timeMicros += TimeUnit.MINUTES.toMicros(11);
         Command late = new Command(new UUID(2, 1), 1, timeMicros, OBJECT, new Operation.Load(0, new byte[128]));
-        assertThat(apply(List.of(new Entry.Run(late)))).singleElement().isInstanceOf(Answer.Invalid.class);
+        assertThat(apply(List.of(new Entry.Run(late)))).singleElement().isInstanceOf(NodeAnswer.Invalid.class);
         assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(1L);
     }
 
@@ -249,14 +249,14 @@ final class ObjectMachineTest {
     @Test
     void withoutRoomOnlyWhatCannotGrowRuns() {
         roomBytes = -1;
-        assertThat(run(Step.of(Verb.MIX, 0), Step.of(Verb.MOVE, 0))).containsExactly(new Answer.Full(), 1L);
+        assertThat(run(Step.of(Verb.MIX, 0), Step.of(Verb.MOVE, 0))).containsExactly(new NodeAnswer.Full(), 1L);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"OVERFLOW", "WRAPPED_ERROR"})
     void anErrorIsNoResult(Verb poison) {
         Ledger.OVERFLOWS_LEFT.set(1);
-        assertThat(run(Step.of(Verb.MIX, 0), Step.of(poison, 1))).hasOnlyElementsOfType(Answer.Suspended.class);
+        assertThat(run(Step.of(Verb.MIX, 0), Step.of(poison, 1))).hasOnlyElementsOfType(NodeAnswer.Suspended.class);
         assertSuspendedAlone(poison == Verb.OVERFLOW ? "StackOverflowError" : "OutOfMemoryError");
     }
 
@@ -275,7 +275,7 @@ final class ObjectMachineTest {
         machine.destroy();
         machine = machine(Duration.ofMillis(500), LEDGER);
         attach();
-        CompletableFuture<Answer> slow = object().query(ArrayCodec.encode(STEPS, Step.of(Verb.STALL_QUERY, 0)));
+        CompletableFuture<NodeAnswer> slow = object().query(ArrayCodec.encode(STEPS, Step.of(Verb.STALL_QUERY, 0)));
         Await.until(Duration.ofMinutes(1), "the query runs", Ledger.STALLED::hasQueuedThreads);
         CompletableFuture.delayedExecutor(900, TimeUnit.MILLISECONDS).execute(Ledger.STALLED::release);
         assertThat(run(Step.of(Verb.MIX, 0))).containsExactly(1L);
@@ -306,14 +306,14 @@ final class ObjectMachineTest {
     /// The object serves nobody and stays out of snapshots, while its group goes on.
     private void assertSuspendedAlone(String reason) {
         assertThat(object().suspension()).contains(reason);
-        assertThat(run(Step.of(Verb.MIX, 0))).hasOnlyElementsOfType(Answer.Suspended.class);
-        assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(new Answer.Unsure());
+        assertThat(run(Step.of(Verb.MIX, 0))).hasOnlyElementsOfType(NodeAnswer.Suspended.class);
+        assertThat(query(Step.of(Verb.READ, 0))).isEqualTo(new NodeAnswer.Unsure());
         Entry.Item add = new Entry.Run(Command.repeatable(COUNTER, new Operation.FetchAdd(0, 1)));
-        assertThat(apply(List.of(add))).containsExactly(new Answer.Value(0));
+        assertThat(apply(List.of(add))).containsExactly(new NodeAnswer.Value(0));
         assertThatIllegalStateException().isThrownBy(() -> snapshot(() -> { })).withMessageContaining("suspended");
         apply(List.of(new Entry.Run(Command.repeatable(OBJECT, new Operation.Drop()))));
         load(snapshot(() -> { }));
-        assertThat(apply(List.of(add))).containsExactly(new Answer.Value(1));
+        assertThat(apply(List.of(add))).containsExactly(new NodeAnswer.Value(1));
     }
 
     /// After the headers of the group come the object's kept answers, its state, and an empty record.

@@ -55,8 +55,10 @@ public final class Rewriter implements ClassFileTransformer {
     private static final String THREADS = "io/leasehold/rdma/internal/shared/Threads";
     /// One of a process, as class and field.
     private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
-            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS", "io/leasehold/structures/internal/async/HandleTimer.TASKS",
-            "io/leasehold/structures/internal/async/HoldTimer.TASKS", "io/leasehold/structures/internal/lock/Tenure.MOVERS",
+            "io/leasehold/lease/internal/client/control/SessionTimer.BEATS",
+            "io/leasehold/structures/internal/client/async/HandleTimer.TASKS",
+            "io/leasehold/structures/internal/client/async/HoldTimer.TASKS",
+            "io/leasehold/structures/internal/client/lock/LeasedLockHold.MOVERS",
             THREADS + ".UPKEEP", THREADS + ".WAITERS", THREADS + ".LISTENERS", THREADS + ".CALLBACKS");
 
     private static volatile @Nullable Instrumentation instrumentation;

@@ -2,10 +2,10 @@ package io.leasehold.tools.dump;
 
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.structures.internal.backup.Salvage;
-import io.leasehold.structures.internal.backup.Spool;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.admin.backup.OfflineExporter;
+import io.leasehold.structures.internal.admin.backup.Spool;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Structure;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
 import io.leasehold.tools.types.Types;
@@ -38,10 +38,10 @@ public final class DirectorySource implements Dumper.Source {
 
     @Override
     public void writeTo(Consumer<Item> out, Path scratch) throws IOException {
-        Salvage salvage = ServiceLoader.load(Salvage.class).findFirst()
+        OfflineExporter salvage = ServiceLoader.load(OfflineExporter.class).findFirst()
                 .orElseThrow(() -> new IllegalStateException("--data needs io.leasehold:leasehold-replication on the class path"));
         try (Spool spool = new Spool(scratch)) {
-            Salvage.Findings found = salvage.read(directories,
+            OfflineExporter.Findings found = salvage.read(directories,
                     spec -> Types.of(spec.kind()).isPresent() && (names.isEmpty() || names.contains(spec.name())), spool);
             for (String name : names) {
                 if (found.structures().stream().noneMatch(structure -> structure.spec().name().equals(name))) {
@@ -57,7 +57,7 @@ public final class DirectorySource implements Dumper.Source {
         }
     }
 
-    private void report(Salvage.Age age) {
+    private void report(OfflineExporter.Age age) {
         Instant time = age.time().truncatedTo(ChronoUnit.MILLIS);
         asOf = Comparators.max(asOf, time);
         progress.warn((age.group() == Place.CATALOGUE.group() ? "the catalogue" : "group " + age.group()) + " of node " + age.node()

@@ -24,15 +24,15 @@ final class MemoryContents implements Contents {
 
     @Override
     public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
-        Pieces memory = new Pieces(job.client(), structure, structure.replicas(), false);
-        for (long offset = 0; offset < structure.capacity(); offset += Pieces.BYTES) {
-            out.accept(new Item.Bytes(memory.read(offset, (int) Math.min(Pieces.BYTES, structure.capacity() - offset))));
+        MemoryPieces memory = new MemoryPieces(job.client(), structure, structure.replicas(), false);
+        for (long offset = 0; offset < structure.capacity(); offset += MemoryPieces.BYTES) {
+            out.accept(new Item.Bytes(memory.read(offset, (int) Math.min(MemoryPieces.BYTES, structure.capacity() - offset))));
         }
     }
 
     @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
-        Pieces memory = new Pieces(job.client(), structure, replicas, true);
+        MemoryPieces memory = new MemoryPieces(job.client(), structure, replicas, true);
         AtomicLong offset = new AtomicLong();
         return Target.ofBytes(pieces -> pieces.forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length), piece)), () -> { });
     }

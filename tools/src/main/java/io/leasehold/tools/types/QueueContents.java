@@ -52,7 +52,7 @@ final class QueueContents implements Contents {
         QueueBuilder<byte[]> builder = job.client().queue(structure.name(), structure.codec(0)).options(options(structure));
         AtomicReference<RemoteQueue<byte[]>> queue = new AtomicReference<>((replicas == 0 ? builder : builder.replicas(replicas)).open());
         // A handle takes a second to follow a change by another.
-        Headroom headroom = new Headroom(structure.capacity(), QueueOptions.UNBOUNDED,
+        BoundOverride headroom = new BoundOverride(structure.capacity(), QueueOptions.UNBOUNDED,
                 capacity -> Objects.requireNonNull(queue.getAndSet(builder.mustExist().capacity((int) capacity).open())).close());
         return Target.ofBytes(elements -> {
             headroom.take(elements.size());

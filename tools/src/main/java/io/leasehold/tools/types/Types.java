@@ -4,8 +4,8 @@ import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class Types {
     public static Optional<Item.Structure> of(StructureInfo info) {
         return named(info.type()).or(() -> named(info.kind().toString())).map(contents -> new Item.Structure(contents, info.name(),
                 info.codecs(), info.capacity(), info.visibility(), info.replicas(), info.partitions(),
-                contents.equals(MEMORY) && Backups.isOfCluster(info) ? Map.of(Pieces.OF_CLUSTER, 1L) : Backups.optionsOf(info)));
+                contents.equals(MEMORY) && Backups.isOfCluster(info) ? Map.of(MemoryPieces.OF_CLUSTER, 1L) : Backups.optionsOf(info)));
     }
 
     /// The fields that say how much a structure holds. It leaves no handle open, and creates nothing.

@@ -46,7 +46,7 @@ final class WorkQueueContents implements Contents {
     public Target restore(Job job, Item.Structure structure, int replicas) {
         WorkQueueBuilder<byte[]> builder = builder(job.client(), structure).timeout(LOAD_TIMEOUT);
         RemoteWorkQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open();
-        Headroom headroom = new Headroom(structure.capacity() == 0 ? Long.MAX_VALUE : structure.capacity(), Long.MAX_VALUE,
+        BoundOverride headroom = new BoundOverride(structure.capacity() == 0 ? Long.MAX_VALUE : structure.capacity(), Long.MAX_VALUE,
                 capacity -> existing(job.client(), structure).timeout(LOAD_TIMEOUT).capacity(capacity).open().close());
         return Target.ofBytes(pieces -> {
             headroom.take(pieces.size());

@@ -3,7 +3,7 @@ package io.leasehold.attack;
 import static io.leasehold.attack.Decoder.promise;
 
 import com.google.common.hash.Hashing;
-import io.leasehold.structures.internal.arena.Checkpoint;
+import io.leasehold.structures.internal.client.arena.Checkpoint;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -4,21 +4,21 @@ import static io.leasehold.attack.Decoder.promise;
 import static io.leasehold.attack.RendezvousDecoders.text;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.replicated.protocol.Answer;
-import io.leasehold.structures.internal.replicated.protocol.Command;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
-import io.leasehold.structures.internal.replicated.protocol.Layout;
-import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Place;
-import io.leasehold.structures.internal.replicated.protocol.Request;
-import io.leasehold.structures.internal.replicated.protocol.Response;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
-import io.leasehold.structures.internal.replicated.protocol.Structure;
-import io.leasehold.structures.internal.sorted.KeyRange;
-import io.leasehold.structures.internal.sorted.KeyedOperation;
-import io.leasehold.structures.internal.sorted.PriorityQueueType;
-import io.leasehold.structures.internal.sorted.SortedOperation;
-import io.leasehold.structures.internal.sorted.SortedResult;
+import io.leasehold.structures.internal.object.PriorityQueueType;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.protocol.sorted.KeyRange;
+import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
+import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
+import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.Arrays;
 import java.util.List;
@@ -68,12 +68,14 @@ final class ReplicationDecoders {
 
     private static List<byte[]> responses() {
         Layout layout = new Layout(7, 1, MEMBERS, List.of(new Layout.Group(1, 1, List.of(0), List.of(0), MEMBERS, 2)));
-        return Stream.<Answer>of(new Answer.Missing("jobs"), new Answer.Edited(List.of(new Answer.Outcome(true, true, text("old")))),
-                        new Answer.Elements(List.of(new Answer.Element(1, text("one"))), 2, true), new Answer.Authority(1, 2, "heap"),
-                        new Answer.Failed(true, "thrown"), new Answer.Suspended(true, "why"),
-                        new Answer.Support(List.of(Spec.SORTED_MAP_TYPE), List.of(1)),
-                        new Answer.Listing(layout, Optional.of(new Structure(SPEC, 3, List.of(new Place(1, 1))))),
-                        new Answer.Status(7, 8, layout, List.of(new Answer.Progress(1, 0, 2, 3, 4, List.of(0)))))
+        return Stream.<NodeAnswer>of(new NodeAnswer.Missing("jobs"),
+                new NodeAnswer.Edited(List.of(new NodeAnswer.Outcome(true, true, text("old")))),
+                new NodeAnswer.Elements(List.of(new NodeAnswer.Element(1, text("one"))), 2, true),
+                new NodeAnswer.Authority(1, 2, "heap"),
+                new NodeAnswer.Failed(true, "thrown"), new NodeAnswer.Suspended(true, "why"),
+                new NodeAnswer.Support(List.of(Spec.SORTED_MAP_TYPE), List.of(1)),
+                new NodeAnswer.Listing(layout, Optional.of(new Structure(SPEC, 3, List.of(new Place(1, 1))))),
+                new NodeAnswer.Status(7, 8, layout, List.of(new NodeAnswer.Progress(1, 0, 2, 3, 4, List.of(0)))))
                 .map(answer -> new Response(1, answer).encode()).toList();
     }
 

@@ -54,7 +54,7 @@ final class HeapUpkeep {
     private static final int IDLE_GAIN_PART = 8;
 
     private final Map<Long, NodeHeap> heaps;
-    private final Shortage shortage;
+    private final LowMemoryReclaimer shortage;
     private final LongSupplier clock;
     private final long smallBytes;
     private final Map<UUID, Map<Long, Writer>> writers = new HashMap<>();
@@ -77,7 +77,7 @@ final class HeapUpkeep {
     }
 
     /// @param heaps a live view, by id
-    HeapUpkeep(Map<Long, NodeHeap> heaps, Shortage shortage, LongSupplier clock, long memoryBytes) {
+    HeapUpkeep(Map<Long, NodeHeap> heaps, LowMemoryReclaimer shortage, LongSupplier clock, long memoryBytes) {
         this.heaps = heaps;
         this.shortage = shortage;
         this.clock = clock;

@@ -1,9 +1,9 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.internal.node.grant.LeaseDemand;
+import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.grant.NodeSession;
-import io.leasehold.lease.internal.node.grant.Partition;
-import io.leasehold.lease.internal.node.grant.Wanted;
+import io.leasehold.lease.internal.node.grant.RequestedLeases;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
@@ -17,11 +17,11 @@ final class LeaseDesk {
     private static final long PATIENCE_MAX_NANOS = 3_600_000_000_000L;
 
     private final LeaseRules rules;
-    private final Wanted wanted;
+    private final RequestedLeases wanted;
 
     LeaseDesk(LeaseRules rules, long maxTermNanos) {
         this.rules = rules;
-        wanted = new Wanted(maxTermNanos);
+        wanted = new RequestedLeases(maxTermNanos);
     }
 
     boolean needsControlThread(LeaseMessage asked) {
@@ -30,7 +30,7 @@ final class LeaseDesk {
 
     /// Serves a request that the session has not sent before.
     void serve(NodeSession session, LeaseMessage asked, long nowNanos) {
-        Partition partition = session.partition;
+        LeaseShard partition = session.partition;
         if (asked.count() == 0) {
             partition.releases.relinquish(session, asked);
             return;

@@ -9,7 +9,7 @@ import io.leasehold.lease.internal.node.grant.LeaseTerms;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
-import io.leasehold.lease.internal.node.grant.Wanted;
+import io.leasehold.lease.internal.node.grant.RequestedLeases;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
@@ -55,7 +55,7 @@ final class LeaseRules {
     }
 
     /// Adds the leases of a request to `wanted`, if the session may have all of them.
-    void check(NodeSession session, LeaseMessage asked, Wanted wanted) throws RefusedException {
+    void check(NodeSession session, LeaseMessage asked, RequestedLeases wanted) throws RefusedException {
         Allocation space = null;
         LeaseTerms terms = null;
         for (int i = 0; i < asked.count(); i++) {
@@ -90,7 +90,7 @@ final class LeaseRules {
         return access;
     }
 
-    void add(Wanted wanted, Allocation space, long offset, long lengthBytes, LeaseTerms terms) throws RefusedException {
+    void add(RequestedLeases wanted, Allocation space, long offset, long lengthBytes, LeaseTerms terms) throws RefusedException {
         if (lengthBytes > leaseBytesMax) {
             // Before a window is taken: the bind would break the queue pair of the session.
             throw bad("a lease on " + lengthBytes + " bytes; the node's device binds windows of at most " + leaseBytesMax
@@ -109,7 +109,7 @@ final class LeaseRules {
     }
 
     /// Adds the lease that `upgrade` asks for to `wanted`, if the session may have it. The rules are those for any lease.
-    void checkUpgrade(NodeSession session, Upgrade upgrade, Wanted wanted) throws RefusedException {
+    void checkUpgrade(NodeSession session, Upgrade upgrade, RequestedLeases wanted) throws RefusedException {
         NodeLease base = session.leases.get(upgrade.lease());
         if (base == null || !base.mayLiveOn()) {
             throw new RefusedException(Reason.LEASE_ENDED, "the session has no lease " + upgrade.lease() + ", or that has ended");

@@ -4,8 +4,8 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.call.CallTargets;
+import io.leasehold.lease.internal.node.call.EngineAuthoriser;
 import io.leasehold.lease.internal.node.call.Permit;
-import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
@@ -54,7 +54,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the requests about memory: who may use what, and what is named how. For the control thread.
-public final class MemoryDesk implements Tenants.Heaps {
+public final class MemoryDesk implements EngineAuthoriser.Heaps {
     /// Most names of named memory and of heaps, each.
     private static final int NAMES_MAX = 1 << 16;
     /// Ranges that leave quarantine, and bytes that are zeroed, between two looks at the network.
@@ -67,7 +67,7 @@ public final class MemoryDesk implements Tenants.Heaps {
     private final CallTargets callTargets;
     private final Permissions permissions;
     private final Consumer<Allocation> evict;
-    private final Shortage shortage;
+    private final LowMemoryReclaimer shortage;
     private final CacheMemory caches;
     private final HeapUpkeep upkeep;
     private final MemoryWaits waits;
@@ -94,7 +94,7 @@ public final class MemoryDesk implements Tenants.Heaps {
         this.callTargets = callTargets;
         permissions = new Permissions(options.policy());
         this.evict = evict;
-        shortage = new Shortage(heaps.values(), letExpire, clock);
+        shortage = new LowMemoryReclaimer(heaps.values(), letExpire, clock);
         caches = new CacheMemory(memory, letExpire, clock);
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);

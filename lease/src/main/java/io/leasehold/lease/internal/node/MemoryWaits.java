@@ -4,10 +4,10 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.BlockPool;
 import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
-import io.leasehold.lease.internal.node.memory.Pool;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
@@ -37,12 +37,13 @@ final class MemoryWaits {
     private final @Nullable ResidentProvider provider = ResidentProvider.load();
     private final MemoryDesk desk;
     private final NodeMemory memory;
-    private final Shortage shortage;
+    private final LowMemoryReclaimer shortage;
     private final Permissions permissions;
     private final Consumer<Collection<Claim>> letExpire;
     private final LongSupplier clock;
 
-    MemoryWaits(MemoryDesk desk, Shortage shortage, Permissions permissions, Consumer<Collection<Claim>> letExpire, LongSupplier clock) {
+    MemoryWaits(MemoryDesk desk, LowMemoryReclaimer shortage, Permissions permissions, Consumer<Collection<Claim>> letExpire,
+            LongSupplier clock) {
         this.desk = desk;
         memory = desk.memory();
         this.shortage = shortage;
@@ -136,7 +137,7 @@ final class MemoryWaits {
     /// Whether a request asks for memory that is free, but neither reclaimed nor zeroed yet, so that it is served after some steps of
     /// [MemoryDesk#tidy]; or held up by leases that are about to end.
     boolean mustWait(Request request) {
-        Pool pool = desk.sessionAllocations().poolWanted(request);
+        BlockPool pool = desk.sessionAllocations().poolWanted(request);
         if (pool != null) {
             return pool.awaitsZeroing();
         }

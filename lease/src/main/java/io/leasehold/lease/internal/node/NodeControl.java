@@ -8,8 +8,8 @@ import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.call.CallTargets;
+import io.leasehold.lease.internal.node.call.EngineAuthoriser;
 import io.leasehold.lease.internal.node.call.NodeCalls;
-import io.leasehold.lease.internal.node.call.Tenants;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
@@ -56,7 +56,7 @@ public final class NodeControl implements ControlLoop.Turns {
     private final TimingWheel<Runnable> wheel;
     private final Servers servers;
     private final MemoryDesk memory;
-    private final Tenants tenants;
+    private final EngineAuthoriser tenants;
     private final SessionTable sessions;
     private final NodeReports reports;
     private final RequestDesk requests;
@@ -86,7 +86,7 @@ public final class NodeControl implements ControlLoop.Turns {
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
-        tenants = new Tenants(options, epoch, fabric, memory, loop::tell, wheel);
+        tenants = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, wheel);
         memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
         memory.onDestroy(tenants::discard);
         NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, loop::tell, closer);

@@ -2,8 +2,8 @@ package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
+import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.grant.NodeSession;
-import io.leasehold.lease.internal.node.grant.Partition;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -109,7 +109,7 @@ final class RequestDesk {
     }
 
     /// Serves a request that arrived on `connection` at `arrivedNanos`; a client that breaks the protocol fails its connection.
-    void serve(Partition partition, ControlConnection connection, long requestId, Request request, long arrivedNanos) {
+    void serve(LeaseShard partition, ControlConnection connection, long requestId, Request request, long arrivedNanos) {
         if (request instanceof Hello hello) {
             introduce(connection, partition, requestId, hello);
             return;
@@ -148,7 +148,7 @@ final class RequestDesk {
         }
     }
 
-    private void introduce(ControlConnection connection, Partition partition, long requestId, Hello hello) {
+    private void introduce(ControlConnection connection, LeaseShard partition, long requestId, Hello hello) {
         if (connection.isFailed()) {
             // It must not take the session from a later connection.
             return;

@@ -2,7 +2,7 @@ package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.names.ReservedNames;
-import io.leasehold.lease.internal.node.call.Tenants;
+import io.leasehold.lease.internal.node.call.EngineAuthoriser;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Atomics;
@@ -32,7 +32,7 @@ final class Seals {
 
     private final MemoryDesk desk;
     private final SessionTable sessions;
-    private final Tenants tenants;
+    private final EngineAuthoriser tenants;
     private final Supplier<Atomics> atomics;
     private final TimingWheel<Runnable> wheel;
     private final LongSupplier clock;
@@ -41,7 +41,7 @@ final class Seals {
     private record Held(long seal, TimingWheel.Timer<Runnable> lapse) {
     }
 
-    Seals(MemoryDesk desk, SessionTable sessions, Tenants tenants, Supplier<Atomics> atomics, TimingWheel<Runnable> wheel,
+    Seals(MemoryDesk desk, SessionTable sessions, EngineAuthoriser tenants, Supplier<Atomics> atomics, TimingWheel<Runnable> wheel,
             LongSupplier clock) {
         this.desk = desk;
         this.sessions = sessions;

@@ -3,7 +3,7 @@ package io.leasehold.lease.internal.node;
 import com.google.common.base.Throwables;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.fabric.FabricPart;
-import io.leasehold.lease.internal.node.grant.Partition;
+import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.memory.EndedLease;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// On a software device, the thread that has read a request takes the turn. The server's own thread takes the others, and ends leases at
 /// their deadlines. A lone server has no thread of its own, and the control thread stands in.
-final class Server implements Partition.Owner, ControlLoop.Turns {
+final class Server implements LeaseShard.Owner, ControlLoop.Turns {
     /// It is fair, so that neither a busy server nor a busy control thread keeps the other from its deadlines.
     private final ReentrantLock lock = new ReentrantLock(true);
     private final LongSupplier clock;
@@ -29,7 +29,7 @@ final class Server implements Partition.Owner, ControlLoop.Turns {
     private volatile long looksNanos = Long.MAX_VALUE;
 
     // The lock guards the rest.
-    final Partition partition;
+    final LeaseShard partition;
     final ControlQueue queue;
     final List<EndedLease> ended = new ArrayList<>();
     private boolean isHeldByControl;
@@ -42,7 +42,7 @@ final class Server implements Partition.Owner, ControlLoop.Turns {
         readsRequests = options.policy().isConcurrent();
         this.control = control;
         this.settleEnds = settleEnds;
-        partition = new Partition(options, device, threads, nodeLeases, this);
+        partition = new LeaseShard(options, device, threads, nodeLeases, this);
         queue = new ControlQueue(device.controlCompletions(), new LeaseDesk(rules, options.maxTerm().toNanos()), clock);
         own = threads == 1 ? null : new ControlLoop("leasehold-node-" + options.node() + "-server-" + device.thread(), clock, this);
     }

@@ -3,8 +3,8 @@ package io.leasehold.lease.internal.node;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
+import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.grant.NodeSession;
-import io.leasehold.lease.internal.node.grant.Partition;
 import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.EndedLease;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class Servers {
         return all;
     }
 
-    Stream<Partition> partitions() {
+    Stream<LeaseShard> partitions() {
         return all.stream().map(server -> server.partition);
     }
 
@@ -48,7 +48,7 @@ final class Servers {
         return known != null ? known : all.get(Math.floorMod(next.getAndIncrement(), all.size()));
     }
 
-    Server of(Partition partition) {
+    Server of(LeaseShard partition) {
         return all.get(partition.device.thread());
     }
 

@@ -6,8 +6,8 @@ import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
+import io.leasehold.lease.internal.node.memory.BlockPool;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
-import io.leasehold.lease.internal.node.memory.Pool;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
@@ -68,7 +68,7 @@ final class SessionAllocations {
     }
 
     private Allocation takeBlock(String hint, long bytes, Use use, Account account) throws RefusedException {
-        Pool pool = memory.pools().get(hint);
+        BlockPool pool = memory.pools().get(hint);
         if (pool == null) {
             throw new RefusedException(Reason.NO_SUCH_NAME, "the node has no pool '" + hint + "'; start it with --pools, or choose one of "
                     + memory.pools().keySet());
@@ -97,7 +97,7 @@ final class SessionAllocations {
     }
 
     /// The pool of which a request asks for a block.
-    @Nullable Pool poolWanted(Request request) {
+    @Nullable BlockPool poolWanted(Request request) {
         return switch (request) {
             case AllocatePooled pooled -> memory.pools().get(pooled.hint());
             case AllocateLeased leased -> memory.pools().get(leased.hint());

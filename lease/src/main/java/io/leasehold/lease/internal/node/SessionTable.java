@@ -11,10 +11,10 @@ import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.fabric.WordRow;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
+import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
-import io.leasehold.lease.internal.node.grant.Partition;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
@@ -125,7 +125,7 @@ final class SessionTable {
     // ---- beginning
 
     /// Makes a session, or goes on with it on a new control connection.
-    Welcome hello(ControlConnection connection, Partition partition, Hello hello) throws RefusedException {
+    Welcome hello(ControlConnection connection, LeaseShard partition, Hello hello) throws RefusedException {
         if (!hello.session().equals(connection.claimed())) {
             throw new RefusedException(Reason.BAD_REQUEST, "the session is not the one of the connection request");
         }
@@ -160,7 +160,7 @@ final class SessionTable {
                 options.maxLeasesPerSession(), options.unprotected(), fabric.backing(), clock.getAsLong());
     }
 
-    private NodeSession begin(Hello hello, String principal, Partition partition) throws RefusedException {
+    private NodeSession begin(Hello hello, String principal, LeaseShard partition) throws RefusedException {
         if (hello.nodeEpochExpected() != 0) {
             throw new RefusedException(Reason.SESSION_ENDED, "the node does not know the session: it has ended");
         }

@@ -26,7 +26,7 @@ public interface ResidentCaller extends Caller {
     ///
     /// @return what `work` does; false if it has not run, because the node is not in this JVM on the software fabric, or the session may
     ///         not write the heap
-    boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work);
+    boolean visit(NoInline.Step<ResidentMemory, RuntimeException> work);
 
     /// As [Caller#callAndWait]. Whenever the time is up, the calling thread asks `extension` for more, and gives up if that is zero.
     byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension);

@@ -45,7 +45,7 @@ final class Connections {
     private final VerbsDevice device;
     private final String host;
     private final long deviceId;
-    private final Doorway doorway;
+    private final HandshakeFactory doorway;
     private final int wantedPort;
     private final AtomicReference<@Nullable ActiveListener> listener = new AtomicReference<>();
     private final Lobby lobby = new Lobby(PENDING_MAX);
@@ -57,7 +57,7 @@ final class Connections {
         this.host = host;
         wantedPort = port;
         this.deviceId = deviceId;
-        doorway = Doorway.open(deviceId, tls, this::endpoint);
+        doorway = HandshakeFactory.open(deviceId, tls, this::endpoint);
     }
 
     /// Where this device can be reached. Opens the port when it is first asked for.

@@ -18,6 +18,12 @@ public interface Memory extends Pacing, AutoCloseable {
     /// The bits of an address below its node number.
     int NODE_SHIFT = 38;
 
+    /// The most nodes of a cluster.
+    int NODES_MAX = 1024;
+
+    /// What the root of a spread structure has behind that of the structure.
+    long EPOCHS_BYTES = (long) NODES_MAX * Long.BYTES;
+
     /// The number of the node that an address is on.
     static int node(long address) {
         return (int) (address >>> NODE_SHIFT);

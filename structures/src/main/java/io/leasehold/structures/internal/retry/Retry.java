@@ -22,7 +22,7 @@ public record Retry(String what, TimeLimit limit, Pacing pacing) {
 
     /// Chooses the failures after which a step runs again. At the deadline, the loop reports such a failure as one without effect.
     public interface Policy {
-        boolean retries(LeaseException failure, Deadline deadline);
+        boolean retries(LeaseException failure, RetryDeadline deadline);
     }
 
     /// Whether the operation had no effect, and can succeed when the node is back.
@@ -39,12 +39,12 @@ public record Retry(String what, TimeLimit limit, Pacing pacing) {
         }
     }
 
-    public Deadline start() {
+    public RetryDeadline start() {
         return limit.start(pacing, what);
     }
 
     /// As [#run], for a caller that has made the first attempt itself.
-    public static <T extends @Nullable Object> T after(LeaseException first, Deadline deadline, Policy policy, Supplier<T> step) {
+    public static <T extends @Nullable Object> T after(LeaseException first, RetryDeadline deadline, Policy policy, Supplier<T> step) {
         LeaseException failure = first;
         for (int pauses = 0;; pauses++) {
             // A policy may take its time to remove the obstacle, and the step then gets another attempt.

@@ -13,11 +13,11 @@ public final class RetryBudget {
     private static final long RIVAL_PAUSE_NANOS_MIN = 2_000;
     private static final long RIVAL_PAUSE_NANOS_MAX = 512_000;
 
-    private final Deadline deadline;
+    private final RetryDeadline deadline;
     private int retries;
     private int lostRaces;
 
-    public RetryBudget(Deadline deadline) {
+    public RetryBudget(RetryDeadline deadline) {
         this.deadline = deadline;
     }
 

@@ -33,13 +33,13 @@ public record TimeLimit(Duration length, String setting) {
     }
 
     /// Starts the timeout of the operation `what`.
-    public Deadline start(Pacing pacing, String what) {
-        return new Deadline(what, setting, pacing, pacing.clock().getAsLong(), Durations.nanos(allowed()), true);
+    public RetryDeadline start(Pacing pacing, String what) {
+        return new RetryDeadline(what, setting, pacing, pacing.clock().getAsLong(), Durations.nanos(allowed()), true);
     }
 
     /// As [#start], for a timeout that other operations share, and that [#cutTo] must not shorten.
-    public Deadline startWhole(Pacing pacing, String what) {
-        return new Deadline(what, setting, pacing, pacing.clock().getAsLong(), Durations.nanos(length), true);
+    public RetryDeadline startWhole(Pacing pacing, String what) {
+        return new RetryDeadline(what, setting, pacing, pacing.clock().getAsLong(), Durations.nanos(length), true);
     }
 
     /// As [#start], for an operation that counts its retries.

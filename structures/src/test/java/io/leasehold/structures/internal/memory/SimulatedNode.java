@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.memory;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.structures.internal.map.layout.HeaderWord;
+import io.leasehold.structures.internal.format.map.HeaderWord;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -41,9 +41,9 @@ public enum Mutant {
     String classPath(Path directory) throws IOException {
         return switch (this) {
             case NONE -> Jvm.CLASS_PATH;
-            case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.Gate.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);
-            case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.Machine.run", "instead", Change.SKIPPED), directory);
-            case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.Settings.setLog", "setAppendEntriesComposeEnabled",
+            case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.LeaderLease.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);
+            case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.GroupStateMachine.run", "instead", Change.SKIPPED), directory);
+            case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.RatisSettings.setLog", "setAppendEntriesComposeEnabled",
                     (code, call) -> code.pop().iconst_0().with(call)), directory);
             case NO_LOCK_TERM -> plant(PlantedFault.in(MODULE + "raft.LockExpiry.due", "waitNanos", Change.SKIPPED), directory);
             case NO_NEW_TOKEN -> plant(PlantedFault.in(MODULE + "state.LockTable.grant", "nextToken", Change.SKIPPED_AS_TRUE), directory);

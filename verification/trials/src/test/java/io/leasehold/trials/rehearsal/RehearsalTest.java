@@ -3,8 +3,8 @@ package io.leasehold.trials.rehearsal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
-import io.leasehold.structures.internal.inventory.StructureTypes;
-import io.leasehold.structures.internal.type.StructureType;
+import io.leasehold.structures.internal.admin.inventory.StructureTypes;
+import io.leasehold.structures.internal.client.type.StructureType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

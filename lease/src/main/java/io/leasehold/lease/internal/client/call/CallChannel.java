@@ -13,7 +13,7 @@ import io.leasehold.lease.internal.client.control.WaitPolicy;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
-import io.leasehold.lease.internal.resident.Outlined;
+import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -54,7 +54,7 @@ public final class CallChannel {
     private final WaitPolicy policy = new WaitPolicy();
     /// How often the connection is to be advanced. The thread that raises it from 0 does that.
     private final AtomicInteger turns = new AtomicInteger();
-    private final Outlined.Step<Line, RuntimeException> exchange = this::exchange;
+    private final NoInline.Step<Line, RuntimeException> exchange = this::exchange;
     private volatile @Nullable Line line;
 
     /// A connection with its calls.
@@ -241,7 +241,7 @@ public final class CallChannel {
         do {
             seen = turns.get();
             Line now = line;
-            if (now != null && !Outlined.test(exchange, now)) {
+            if (now != null && !NoInline.test(exchange, now)) {
                 line = null;
                 WORKER.start(() -> disconnect(now));
             }

@@ -5,7 +5,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.WaitPolicy;
-import io.leasehold.lease.internal.resident.Outlined;
+import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
@@ -108,7 +108,7 @@ final class CallStream {
     /// Makes a call and waits for its response. It keeps the interrupt status.
     byte[] call(long allocation, byte[] request, boolean isUpdate) {
         Call call = new Call(allocation, request);
-        if (!Outlined.test(Call::make, call)) {
+        if (!NoInline.test(Call::make, call)) {
             throw failureOf(call, isUpdate);
         }
         return Objects.requireNonNull(call.response);
@@ -250,7 +250,7 @@ final class CallStream {
                 break;
             }
             await(now);
-            hasReceived = Outlined.test(StreamLine::receive, now);
+            hasReceived = NoInline.test(StreamLine::receive, now);
         }
         if (isTimed && heardNanos - startNanos < roundTripNanosMin) {
             roundTripNanosMin = heardNanos - startNanos;
@@ -266,7 +266,7 @@ final class CallStream {
             boolean hasMore;
             do {
                 hasMore = fill(now);
-                hasWritten |= Outlined.test(StreamLine::send, now);
+                hasWritten |= NoInline.test(StreamLine::send, now);
             } while (hasMore && !now.hasUnsent());
             return hasWritten;
         } finally {
@@ -288,7 +288,7 @@ final class CallStream {
 
     private boolean poll(StreamLine now) {
         try {
-            return Outlined.test(StreamLine::receive, now);
+            return NoInline.test(StreamLine::receive, now);
         } catch (IOException e) {
             pollFailure = e;
             return true;

@@ -5,8 +5,8 @@ import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.Feature;
-import io.leasehold.lease.internal.resident.Entrances.Entrance;
-import io.leasehold.lease.internal.resident.Outlined;
+import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
+import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.time.SystemClock;
@@ -110,7 +110,7 @@ public final class SessionCalls {
         }
 
         @Override
-        public boolean visit(Outlined.Step<ResidentMemory, RuntimeException> work) {
+        public boolean visit(NoInline.Step<ResidentMemory, RuntimeException> work) {
             return entrance != null && entrance.visit(allocation, work);
         }
 

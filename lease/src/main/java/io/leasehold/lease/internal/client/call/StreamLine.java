@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.client.call;
 
 import io.leasehold.lease.internal.protocol.StreamFrames;
-import io.leasehold.lease.internal.resident.Outlined;
+import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -106,7 +106,7 @@ final class StreamLine {
     /// Throws if the node has closed its end. No response may be due.
     void check() throws IOException {
         stream.endWait();
-        if (Outlined.test(StreamLine::receive, this)) {
+        if (NoInline.test(StreamLine::receive, this)) {
             throw new ProtocolException("the node sent bytes that nobody had asked for");
         }
     }
@@ -119,7 +119,7 @@ final class StreamLine {
             try {
                 key.interestOps(operations);
                 long millis = Math.ceilDiv(nanos, 1_000_000);
-                boolean _ = Outlined.<Selector, IOException>test(own -> own.select(_ -> { }, millis) > 0, selector);
+                boolean _ = NoInline.<Selector, IOException>test(own -> own.select(_ -> { }, millis) > 0, selector);
             } finally {
                 if (wasInterrupted) {
                     Thread.currentThread().interrupt();

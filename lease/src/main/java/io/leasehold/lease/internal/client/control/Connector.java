@@ -8,7 +8,7 @@ import io.leasehold.lease.internal.protocol.ConnectionHello.Role;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.DeviceRequirements;
 import io.leasehold.lease.internal.protocol.Feature;
-import io.leasehold.lease.internal.resident.Entrances;
+import io.leasehold.lease.internal.resident.LocalEngineRegistry;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.CompletionQueue;
@@ -221,8 +221,8 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     }
 
     /// The way to the resident engine of a node on the local link, if there is one.
-    public Entrances.@Nullable Entrance entrance(long nodeEpoch) {
-        return link == Link.LOCAL && device instanceof SoftwareDevice ? Entrances.find(nodeEpoch, session) : null;
+    public LocalEngineRegistry.@Nullable Entrance entrance(long nodeEpoch) {
+        return link == Link.LOCAL && device instanceof SoftwareDevice ? LocalEngineRegistry.find(nodeEpoch, session) : null;
     }
 
     private QueuePair create(QueuePairOptions options) {

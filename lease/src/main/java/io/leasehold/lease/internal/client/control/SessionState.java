@@ -32,7 +32,7 @@ public final class SessionState {
 
     private final EndpointAddress node;
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
-    private final Holdings holdings = new Holdings(this);
+    private final IdleSessionTracker holdings = new IdleSessionTracker(this);
 
     public SessionState(EndpointAddress node) {
         this.node = node;
@@ -54,7 +54,7 @@ public final class SessionState {
         return ending.compareAndSet(null, new Ending(why, detail, cause));
     }
 
-    public Holdings holdings() {
+    public IdleSessionTracker holdings() {
         return holdings;
     }
 

@@ -7,7 +7,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.client.control.Enquirer;
-import io.leasehold.lease.internal.client.control.Holdings;
+import io.leasehold.lease.internal.client.control.IdleSessionTracker;
 import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The nodes of a cluster that a session is connected to, each when it is needed, and until it has been idle there. A node that was started
 /// anew is not connected to again, since whatever the session remembers of it is about its former run. Thread-safe.
-public final class ClusterNodes implements SessionNodes, Companions.Group {
+public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     private static final int NODES_MAX = Listing.NODES_MAX;
     private static final int LOCKS = 64;
     private static final long POLL_NANOS = 2_000_000_000L;
@@ -160,7 +160,7 @@ public final class ClusterNodes implements SessionNodes, Companions.Group {
         first = any;
         long idleNanos = SystemClock.nanosOf(seeds.idleTimeout());
         if (idleNanos > 0) {
-            timers.add(SessionTimer.every(idleNanos / Holdings.QUIET_CHECKS, () -> owned().forEach(SessionLife::releaseIfIdle)));
+            timers.add(SessionTimer.every(idleNanos / IdleSessionTracker.QUIET_CHECKS, () -> owned().forEach(SessionLife::releaseIfIdle)));
         }
         timers.add(SessionTimer.every(POLL_NANOS, () -> Threads.upkeep("leasehold-roster").start(this::pollRoster)));
     }

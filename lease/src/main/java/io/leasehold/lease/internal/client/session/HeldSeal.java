@@ -19,11 +19,11 @@ public final class HeldSeal implements HeapSeal {
     private static final long PERIOD_NANOS = 500_000_000;
 
     private final SessionCore core;
-    private final Identity heap;
+    private final TargetIdentity heap;
     private final long seal;
     private final Future<?> extensions;
 
-    public HeldSeal(SessionCore core, Identity heap, long seal) {
+    public HeldSeal(SessionCore core, TargetIdentity heap, long seal) {
         this.core = core;
         this.heap = heap;
         this.seal = seal;

@@ -56,7 +56,7 @@ public final class SessionLife {
     private final Supplier<UUID> ids;
     private final Kind kind;
     private final long patienceNanos;
-    private final Companions companions;
+    private final SessionPool companions;
     private final CountDownLatch closed = new CountDownLatch(1);
     /// Held while an idle session is closed or replaced, and while a successor is published.
     private final ReentrantLock changing = new ReentrantLock();
@@ -89,7 +89,7 @@ public final class SessionLife {
         this.ids = ids;
         this.kind = kind;
         patienceNanos = SystemClock.nanosOf(options.requestTimeout()) / PATIENCE_PART;
-        companions = new Companions(device, options, ids);
+        companions = new SessionPool(device, options, ids);
         first = new ResumableSession(this, session -> connect(session, address.get(), ownsDevice));
         latest = first;
     }
@@ -142,7 +142,7 @@ public final class SessionLife {
         return latest.current();
     }
 
-    public Companions companions() {
+    public SessionPool companions() {
         return companions;
     }
 

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /// uses it.
 final class EngineCalls {
     private final @Nullable String provider;
-    private final Tenant tenant;
+    private final SessionEngines tenant;
     private final Executor connectionThread;
     /// Admissions that the control thread has yet to decide, also of cancelled calls.
     private int undecided;
 
-    EngineCalls(@Nullable String provider, Tenant tenant, Executor connectionThread) {
+    EngineCalls(@Nullable String provider, SessionEngines tenant, Executor connectionThread) {
         this.provider = provider;
         this.tenant = tenant;
         this.connectionThread = connectionThread;

@@ -2,9 +2,9 @@ package io.leasehold.lease.internal.node.call;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.ledger.Usage;
+import io.leasehold.lease.internal.node.memory.EngineHeapLock;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
-import io.leasehold.lease.internal.node.memory.Residence;
 import io.leasehold.lease.internal.resident.Chores;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.time.TimingWheel;
@@ -18,14 +18,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /// Runs the chores of one engine, as a guest of the node's own. Thread-safe.
-final class EngineChores implements Chores, Residence.Guest {
+final class EngineChores implements Chores, EngineHeapLock.Guest {
     private static final System.Logger LOG = System.getLogger(EngineChores.class.getName());
     /// The engine's lock is not fair, so a chore that comes again at once would starve the calls.
     private static final long YIELD_NANOS = 100_000;
     private static final long RETRY_NANOS = 250_000_000;
 
     private final NodeHeap heap;
-    private final Residence residence;
+    private final EngineHeapLock residence;
     private final long firstAddress;
     private final Host host;
     private final Timer<Runnable> timer = new Timer<>(this::onTimer);
@@ -38,10 +38,10 @@ final class EngineChores implements Chores, Residence.Guest {
     /// What the engines of a node share.
     ///
     /// @param worker runs one job after the other
-    record Host(Executor controlThread, Executor worker, TimingWheel<Runnable> wheel, Tenants.Heaps heaps, LongSupplier clock) {
+    record Host(Executor controlThread, Executor worker, TimingWheel<Runnable> wheel, EngineAuthoriser.Heaps heaps, LongSupplier clock) {
     }
 
-    EngineChores(NodeHeap heap, Residence residence, long firstAddress, Host host) {
+    EngineChores(NodeHeap heap, EngineHeapLock residence, long firstAddress, Host host) {
         this.heap = heap;
         this.residence = residence;
         this.firstAddress = firstAddress;

@@ -36,7 +36,7 @@ public final class NodeCalls {
     private final Closer closer;
     private final NodeFabric fabric;
     private final Delegations delegations;
-    private final Tenants tenants;
+    private final EngineAuthoriser tenants;
     private final Duration permitTerm;
     private final LongSupplier clock;
     private final Providers providers;
@@ -44,8 +44,8 @@ public final class NodeCalls {
     private final ListMultimap<NodeSession, CallServer> servers = LinkedListMultimap.create();
 
     /// @param replication the provider of a durable node
-    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, Tenants tenants, Authority authority,
-            Executor controlThread, Closer closer) {
+    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, EngineAuthoriser tenants,
+            Authority authority, Executor controlThread, Closer closer) {
         providers = new Providers(replication);
         isDurable = replication != null;
         this.tenants = tenants;
@@ -67,7 +67,7 @@ public final class NodeCalls {
         return Feature.encode(isDurable, tenants.providerName() != null, fabric.isSoftware());
     }
 
-    public Tenants tenants() {
+    public EngineAuthoriser tenants() {
         return tenants;
     }
 

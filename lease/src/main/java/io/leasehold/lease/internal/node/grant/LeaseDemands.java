@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The requests for leases of a [Partition] that are in order and not answered: how they wait, and how they are answered.
+/// The requests for leases of a [LeaseShard] that are in order and not answered: how they wait, and how they are answered.
 public final class LeaseDemands {
     private final long sessionTermNanos;
     private final LongSupplier clock;
@@ -34,7 +34,7 @@ public final class LeaseDemands {
     }
 
     /// Takes a request, which will be answered in its time.
-    public void request(NodeSession session, long requestId, Wanted wanted, long patienceEndsNanos, LeaseDemand.Outcome outcome) {
+    public void request(NodeSession session, long requestId, RequestedLeases wanted, long patienceEndsNanos, LeaseDemand.Outcome outcome) {
         LeaseDemand demand = spare.isEmpty() ? new LeaseDemand(session, requestId, outcome) : spare.pop();
         demand.reset(session, requestId, outcome);
         demand.patienceEndsNanos = patienceEndsNanos;

@@ -5,10 +5,10 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.grant.NodeLease.State;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Claim;
-import io.leasehold.lease.internal.node.memory.Claims;
 import io.leasehold.lease.internal.node.memory.EndedLease;
 import io.leasehold.lease.internal.node.memory.LeaseIds;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.node.memory.RangeClaims;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The leases of a [Partition] on their way through these states, where `==>` is the work of a commit:
+/// The leases of a [LeaseShard] on their way through these states, where `==>` is the work of a commit:
 ///
 /// ```
 ///   STALLED <--> WAITING --> READY ==> LIVE --> ENDING ==> ENDED
@@ -35,7 +35,7 @@ public final class LeaseRegister {
     private final int sessionLeasesMax;
     private final LeaseIds ids;
     private final AtomicInteger nodeLeases;
-    private final Partition.Owner owner;
+    private final LeaseShard.Owner owner;
     private final Deadlines deadlines = new Deadlines();
     private final ArrayDeque<NodeLease> spare = new ArrayDeque<>();
     private final ArrayDeque<NodeLease> ready = new ArrayDeque<>();
@@ -46,7 +46,7 @@ public final class LeaseRegister {
     final ArrayDeque<NodeLease> expiring = new ArrayDeque<>();
     private int lockedRanges;
 
-    LeaseRegister(NodeOptions options, LeaseIds ids, AtomicInteger nodeLeases, Partition.Owner owner) {
+    LeaseRegister(NodeOptions options, LeaseIds ids, AtomicInteger nodeLeases, LeaseShard.Owner owner) {
         leasesMax = options.maxLeases();
         sessionLeasesMax = options.maxLeasesPerSession();
         this.ids = ids;
@@ -78,7 +78,7 @@ public final class LeaseRegister {
 
     /// Makes a lease READY or WAITING, or returns false if it is an upgrade that has a rival.
     boolean claim(NodeLease lease, @Nullable NodeLease base) {
-        Claims claims = lease.space.claims();
+        RangeClaims claims = lease.space.claims();
         boolean isChecked = lease.mode() != LeaseMode.UNCHECKED;
         boolean isHeld;
         if (base == null || !isChecked) {

@@ -6,7 +6,7 @@ import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Claim;
 import org.jspecify.annotations.Nullable;
 
-/// What a node knows of a lease, from its request on. It belongs to the [Partition] of its session, and only [LeaseRegister],
+/// What a node knows of a lease, from its request on. It belongs to the [LeaseShard] of its session, and only [LeaseRegister],
 /// [LeaseCommit] and `Activation` change it. There may be one for each block of a map, so each field counts.
 ///
 /// Once it has ended, the register uses the object for another lease unless it is [#isReferred].

@@ -36,7 +36,7 @@ public final class NodeSession implements Grantee {
     public final UUID id;
     public final String principal;
     public final Account account;
-    public final Partition partition;
+    public final LeaseShard partition;
     public final WordRow row;
     public final SessionReplies replies = new SessionReplies();
     /// The calls that the node has served for it, on any thread.
@@ -85,7 +85,7 @@ public final class NodeSession implements Grantee {
     public record AskedActivation(long requestId, Activate request) {
     }
 
-    public NodeSession(UUID id, String principal, Account account, Partition partition, WordRow row, LongSupplier clock,
+    public NodeSession(UUID id, String principal, Account account, LeaseShard partition, WordRow row, LongSupplier clock,
             Consumer<NodeSession> termOver) {
         this.id = id;
         this.principal = principal;

@@ -7,7 +7,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// A piece of a node's memory that was handed out as one: the most that one lease can cover. Server threads only read it, and
-/// change its [Claims].
+/// change its [RangeClaims].
 public final class Allocation extends Interval {
     /// What the memory is for.
     public sealed interface Use {
@@ -55,7 +55,7 @@ public final class Allocation extends Interval {
 
     private final long reservedBytes;
     private final Account account;
-    private final Claims claims;
+    private final RangeClaims claims;
     private Use use;
     // Each grant needs these two, and deriving them from the use allocates.
     private final long identity;
@@ -75,7 +75,7 @@ public final class Allocation extends Interval {
         this.use = use;
         identity = use.allocation();
         target = use.target();
-        claims = new Claims(this, threads, secret);
+        claims = new RangeClaims(this, threads, secret);
     }
 
     /// The length as it was taken from the node's memory.
@@ -128,7 +128,7 @@ public final class Allocation extends Interval {
         return offset >= start && bytes <= end - start && offset - start <= end - start - bytes;
     }
 
-    public Claims claims() {
+    public RangeClaims claims() {
         return claims;
     }
 

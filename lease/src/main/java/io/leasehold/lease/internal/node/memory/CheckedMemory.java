@@ -10,11 +10,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 import java.util.function.LongSupplier;
 
-/// Confines a resident engine to its heap. Only the thread that has entered the [Residence] uses it.
+/// Confines a resident engine to its heap. Only the thread that has entered the [EngineHeapLock] uses it.
 public final class CheckedMemory implements ResidentMemory {
     private final NodeHeap heap;
     private final Allocation root;
-    private final Residence residence;
+    private final EngineHeapLock residence;
     private final MemoryViews memory;
     private final long firstAddress;
     private final Atomics atomics;
@@ -24,7 +24,7 @@ public final class CheckedMemory implements ResidentMemory {
     /// Creates the view on the control thread.
     ///
     /// @param firstAddress what the engine calls the first byte of `memory`
-    public CheckedMemory(NodeHeap heap, Residence residence, MemorySegment memory, long firstAddress, Atomics atomics, Chores chores,
+    public CheckedMemory(NodeHeap heap, EngineHeapLock residence, MemorySegment memory, long firstAddress, Atomics atomics, Chores chores,
             LongSupplier clock) {
         this.heap = heap;
         root = heap.root();

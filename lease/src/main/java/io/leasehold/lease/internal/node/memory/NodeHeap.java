@@ -68,7 +68,7 @@ public final class NodeHeap {
     private @Nullable HeapChunk lastChunk;
     /// The leases on the root and on INDEX chunks that conflict with an exclusive one, by id. The resident engine reads it too.
     private final Map<Long, Range> indexLocks = new ConcurrentHashMap<>();
-    private @Nullable Residence residence;
+    private @Nullable EngineHeapLock residence;
     private boolean isSwept;
     private long growthBytesMax = Long.MAX_VALUE;
     private long quarantinedBytes;
@@ -554,8 +554,8 @@ public final class NodeHeap {
     }
 
     /// Lets a resident engine in. The heap must not have one.
-    public Residence openResidence(Executor controlThread) {
-        residence = new Residence(this, controlThread, isSwept);
+    public EngineHeapLock openResidence(Executor controlThread) {
+        residence = new EngineHeapLock(this, controlThread, isSwept);
         return residence;
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// work, so that neither a large allocation nor a large release holds the control thread up. Nobody holds a lease on memory that
 /// is being zeroed. For one thread.
 ///
-/// The [Pool]s lie at its end. The rest is *general* memory, and the methods that tell what is free count only that.
+/// The [BlockPool]s lie at its end. The rest is *general* memory, and the methods that tell what is free count only that.
 public final class NodeMemory {
     /// Every allocation and extent starts at a multiple of it and has a multiple of it.
     static final int GRANULE_BYTES = 64;
@@ -37,8 +37,8 @@ public final class NodeMemory {
     private final Set<Allocation> offered = new LinkedHashSet<>();
     private final RandomGenerator chance;
     private final long generalBytes;
-    private final Map<String, Pool> poolsByHint = new TreeMap<>();
-    private final TreeMap<Long, Pool> poolsByOffset = new TreeMap<>();
+    private final Map<String, BlockPool> poolsByHint = new TreeMap<>();
+    private final TreeMap<Long, BlockPool> poolsByOffset = new TreeMap<>();
     private Consumer<Account> onAllocate = _ -> { };
     private long freedBytes;
     private long scrubbedBytes;
@@ -56,7 +56,7 @@ public final class NodeMemory {
         zeroed.add(0, generalBytes);
         long offset = generalBytes;
         for (PoolSize size : pools) {
-            Pool pool = new Pool(size, offset);
+            BlockPool pool = new BlockPool(size, offset);
             poolsByHint.put(size.hint(), pool);
             poolsByOffset.put(offset, pool);
             offset += size.totalBytes();
@@ -81,11 +81,11 @@ public final class NodeMemory {
     }
 
     /// The pools by their hints.
-    public Map<String, Pool> pools() {
+    public Map<String, BlockPool> pools() {
         return Collections.unmodifiableMap(poolsByHint);
     }
 
-    private @Nullable Pool poolAt(long offset) {
+    private @Nullable BlockPool poolAt(long offset) {
         return offset < generalBytes ? null : poolsByOffset.floorEntry(offset).getValue();
     }
 
@@ -138,7 +138,7 @@ public final class NodeMemory {
     /// Allocates the first `lengthBytes` of a zeroed block of `pool`, and charges the whole block.
     ///
     /// @return the allocation, or `null` if there is no zeroed block, or the account has no room for it
-    public @Nullable Allocation allocate(Pool pool, long lengthBytes, Allocation.Use use, Account account) {
+    public @Nullable Allocation allocate(BlockPool pool, long lengthBytes, Allocation.Use use, Account account) {
         return allocate(pool.zeroed, lengthBytes, pool.size().blockBytes(), use, account);
     }
 
@@ -165,7 +165,7 @@ public final class NodeMemory {
         bytesByKind.merge(allocation.use().target().kind(), -reserved, Long::sum);
         allocation.account().charge(allocation, -1);
         freed.add(new Span(allocation.offset(), reserved));
-        Pool pool = poolAt(allocation.offset());
+        BlockPool pool = poolAt(allocation.offset());
         if (pool == null) {
             freedBytes += reserved;
         } else {
@@ -221,7 +221,7 @@ public final class NodeMemory {
             Span span = freed.removeFirst();
             long now = Math.min(span.lengthBytes(), roundUp(Math.min(left, memory.byteSize())));
             memory.asSlice(span.offset(), now).fill((byte) 0);
-            Pool pool = poolAt(span.offset());
+            BlockPool pool = poolAt(span.offset());
             if (pool == null) {
                 zeroed.add(span.offset(), now);
                 freedBytes -= now;

@@ -153,7 +153,7 @@ final class Quarantine {
 
     private final int spansMax;
     private final long base;
-    private final Claims claims;
+    private final RangeClaims claims;
     /// Behind the leases on all of the chunk.
     private final Line behindWhole = new Line();
     /// Behind all leases on the chunk: what more can see than are looked at one by one.

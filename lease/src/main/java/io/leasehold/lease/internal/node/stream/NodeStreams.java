@@ -1,6 +1,6 @@
 package io.leasehold.lease.internal.node.stream;
 
-import io.leasehold.lease.internal.node.call.Tenant;
+import io.leasehold.lease.internal.node.call.SessionEngines;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.stream.ByteStream;
@@ -26,7 +26,7 @@ public final class NodeStreams {
     }
 
     /// Takes over a stream in place of the session's previous one.
-    public void add(NodeSession session, Tenant tenant, ByteStream stream) {
+    public void add(NodeSession session, SessionEngines tenant, ByteStream stream) {
         end(session);
         try {
             if (next == loops.size()) {

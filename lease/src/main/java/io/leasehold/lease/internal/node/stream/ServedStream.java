@@ -3,10 +3,10 @@ package io.leasehold.lease.internal.node.stream;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Purpose;
-import io.leasehold.lease.internal.node.call.Tenant;
+import io.leasehold.lease.internal.node.call.SessionEngines;
 import io.leasehold.lease.internal.protocol.StreamFrames;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
-import io.leasehold.lease.internal.resident.Outlined;
+import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -27,7 +27,7 @@ final class ServedStream {
     private static final long TURN_NANOS = 500_000;
 
     final ByteStream stream;
-    private final Tenant tenant;
+    private final SessionEngines tenant;
     private final LongSupplier clock;
     private final Consumer<ServedStream> onDecided;
     private final GrowingBuffer in = new GrowingBuffer(USUAL_BYTES);
@@ -45,7 +45,7 @@ final class ServedStream {
     /// Creates the end.
     ///
     /// @param onDecided has the loop call [#resume()]; it runs on the control thread
-    ServedStream(ByteStream stream, Tenant tenant, LongSupplier clock, Consumer<ServedStream> onDecided) {
+    ServedStream(ByteStream stream, SessionEngines tenant, LongSupplier clock, Consumer<ServedStream> onDecided) {
         this.stream = stream;
         this.tenant = tenant;
         this.clock = clock;
@@ -55,12 +55,12 @@ final class ServedStream {
 
     /// Returns whether it has done anything.
     boolean turn() throws IOException {
-        boolean hasWritten = isWriting() && Outlined.test(ServedStream::write, this);
-        if (isWriting() || awaitsAdmission || (!hasRequest && !Outlined.test(ServedStream::read, this))) {
+        boolean hasWritten = isWriting() && NoInline.test(ServedStream::write, this);
+        if (isWriting() || awaitsAdmission || (!hasRequest && !NoInline.test(ServedStream::read, this))) {
             return hasWritten;
         }
         serveRequests();
-        boolean _ = isWriting() && Outlined.test(ServedStream::write, this);
+        boolean _ = isWriting() && NoInline.test(ServedStream::write, this);
         chargeBuffers();
         return true;
     }
@@ -98,7 +98,7 @@ final class ServedStream {
                 break;
             }
             requests.position(start + Integer.BYTES).limit(start + frameBytes);
-            boolean isServed = Outlined.test(ServedStream::serve, this);
+            boolean isServed = NoInline.test(ServedStream::serve, this);
             requests.limit(end);
             if (!isServed) {
                 break;

@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.node.stream;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.lease.internal.node.call.Tenant;
+import io.leasehold.lease.internal.node.call.SessionEngines;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.ByteStream;
@@ -60,7 +60,7 @@ final class StreamLoop {
     }
 
     /// Takes over a stream, and returns what closes it without waiting.
-    Runnable add(ByteStream stream, Tenant tenant) {
+    Runnable add(ByteStream stream, SessionEngines tenant) {
         ServedStream served = new ServedStream(stream, tenant, clock, decided -> execute(() -> {
             decided.resume();
             wake(decided);

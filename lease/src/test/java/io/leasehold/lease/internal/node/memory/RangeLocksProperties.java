@@ -31,12 +31,12 @@ final class RangeLocksProperties {
 
     /// The claims of one allocation, made by two threads in turns.
     private static final class Locks {
-        private final Claims claims;
+        private final RangeClaims claims;
         private final List<LeaseIds> ids = List.of(new LeaseIds(0, 2), new LeaseIds(1, 2));
         private final Map<Claim, LeaseIds> threads = new HashMap<>();
 
         Locks(RandomGenerator chance) {
-            claims = new Claims(new TestClaim("all", LeaseMode.UNCHECKED, 0, 1 << 20), 2, chance.nextLong());
+            claims = new RangeClaims(new TestClaim("all", LeaseMode.UNCHECKED, 0, 1 << 20), 2, chance.nextLong());
         }
 
         TestClaim claim(Object owner, LeaseMode mode, long start, long end) {

@@ -1,0 +1,210 @@
+package io.leasehold.lease.internal.node.memory;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
+import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.rdma.internal.shared.MountedLock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/// Lets a resident engine work in a heap beside the control thread.
+///
+/// The engine holds the *gate* while it has pointers into the heap. The control thread passes the gate before it reuses a range, grants a
+/// conflicting lease or ends a session, so the engine needs no lease. The engine never waits for the control thread while it holds the
+/// gate, and a second lock keeps other requests out meanwhile.
+public final class EngineHeapLock {
+    /// The calls of other clients wait meanwhile, whereas a declined one can wait on its own.
+    private static final Duration SUPPLY_WAIT = Duration.ofMillis(250);
+    private static final long EXTENT_BYTES_MAX = 1 << 20;
+    private static final int EXTENT_PART = 256;
+
+    /// The caller of a request.
+    public interface Guest {
+        /// Whether the engine may still work for it. The control thread changes that before it passes the gate.
+        boolean isAdmitted();
+
+        /// Takes what extents the heap has at hand, on the control thread.
+        List<Span> supply(HeapKind kind, long minBytes, long preferredBytes);
+    }
+
+    private final NodeHeap heap;
+    private final Executor controlThread;
+    private final ReentrantLock serving = new ReentrantLock();
+    /// It is fair, so that a busy engine cannot keep the control thread from its deadlines.
+    private final ReentrantLock gate = new MountedLock(true);
+    private final Runnable collect = this::collect;
+    // The gate guards the rest.
+    private final ResidentBlocks blocks;
+    private ChunkTable chunks;
+    private @Nullable Guest guest;
+    private boolean isCollecting;
+
+    EngineHeapLock(NodeHeap heap, Executor controlThread, boolean isSweeping) {
+        this.heap = heap;
+        this.controlThread = controlThread;
+        blocks = new ResidentBlocks(Math.min(EXTENT_BYTES_MAX, heap.limitBytes() / EXTENT_PART));
+        blocks.setSweeping(isSweeping);
+        chunks = new ChunkTable(heap.spaces());
+    }
+
+    /// Begins a request; [#leave()] must follow.
+    public void enter(Guest caller) {
+        serving.lock();
+        gate.lock();
+        guest = caller;
+    }
+
+    /// Whether a request waits for its turn.
+    public boolean isAwaited() {
+        return serving.hasQueuedThreads();
+    }
+
+    public void leave() {
+        boolean collects = !isCollecting && blocks.hasBatch();
+        isCollecting |= collects;
+        guest = null;
+        gate.unlock();
+        serving.unlock();
+        if (collects) {
+            controlThread.execute(collect);
+        }
+    }
+
+    @Nullable Allocation find(long offset, long lengthBytes) {
+        return chunks.find(offset, lengthBytes);
+    }
+
+    boolean has(HeapKind kind, long bytes) {
+        return blocks.has(kind, bytes, chunks);
+    }
+
+    long allocate(HeapKind kind, long bytes) {
+        return blocks.allocate(kind, bytes, chunks);
+    }
+
+    void retire(long offset, long bytes) {
+        Allocation chunk = chunks.find(offset, bytes);
+        if (chunk != null) {
+            blocks.retire(chunk, offset, bytes);
+        }
+    }
+
+    /// See [io.leasehold.lease.internal.resident.ResidentMemory#tryReserve].
+    public boolean tryReserve(HeapKind kind, int lengthBytes) {
+        long bytes = NodeMemory.roundUp(lengthBytes);
+        if (has(kind, bytes)) {
+            return true;
+        }
+        replenish(kind, bytes);
+        return has(kind, bytes);
+    }
+
+    /// Asks the control thread for extents, and leaves the gate to it meanwhile.
+    private void replenish(HeapKind kind, long bytes) {
+        Guest caller = requireGuest();
+        long preferredBytes = blocks.nextExtentBytes();
+        CountDownLatch supplied = new CountDownLatch(1);
+        gate.unlock();
+        try {
+            controlThread.execute(() -> {
+                if (caller.isAdmitted()) {
+                    collect();
+                    List<Span> extents = caller.supply(kind, bytes, preferredBytes);
+                    excluding(() -> blocks.addExtents(kind, extents));
+                }
+                supplied.countDown();
+            });
+            // After a timeout the engine lacks the memory, which it finds out anyway.
+            boolean _ = Uninterruptibles.awaitUninterruptibly(supplied, SUPPLY_WAIT);
+        } finally {
+            gate.lock();
+        }
+        requireGuest();
+    }
+
+    void pause() {
+        if (gate.hasQueuedThreads()) {
+            gate.unlock();
+            gate.lock();
+            requireGuest();
+        }
+    }
+
+    private Guest requireGuest() {
+        if (guest == null || !guest.isAdmitted()) {
+            throw new Declined("the caller is no longer admitted");
+        }
+        return guest;
+    }
+
+    public void noteLeak() {
+        controlThread.execute(() -> heap.users().setGarbage(true));
+    }
+
+    // The control thread calls the rest.
+
+    /// Runs `action` while the engine has no pointer into the heap.
+    public void excluding(Runnable action) {
+        gate.lock();
+        try {
+            action.run();
+        } finally {
+            gate.unlock();
+        }
+    }
+
+    /// Waits until the engine has dropped the pointers that it has now.
+    void pass() {
+        excluding(() -> { });
+    }
+
+    void publishChunks() {
+        ChunkTable table = new ChunkTable(heap.spaces());
+        excluding(() -> chunks = table);
+    }
+
+    void setSweeping(boolean isSweeping) {
+        excluding(() -> blocks.setSweeping(isSweeping));
+    }
+
+    /// Retires all that the engine holds.
+    void recall() {
+        giveBack(take(true));
+    }
+
+    private void collect() {
+        giveBack(take(false));
+    }
+
+    private long[] take(boolean all) {
+        gate.lock();
+        try {
+            isCollecting = false;
+            return all ? blocks.takeAll() : blocks.takeRetired();
+        } finally {
+            gate.unlock();
+        }
+    }
+
+    private void giveBack(long[] ranges) {
+        Arrays.sort(ranges);
+        List<Range> joined = new ArrayList<>();
+        for (int i = 0; i < ranges.length;) {
+            long start = RangeStack.offset(ranges[i]);
+            long end = start;
+            do {
+                end += RangeStack.lengthBytes(ranges[i++]);
+            } while (i < ranges.length && RangeStack.offset(ranges[i]) == end && !heap.isChunkStart(end));
+            joined.add(new Range(start, end - start));
+        }
+        heap.retireResidents(joined);
+    }
+}

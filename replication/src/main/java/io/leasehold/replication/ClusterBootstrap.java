@@ -1,0 +1,171 @@
+package io.leasehold.replication;
+
+import com.google.common.collect.Collections2;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/// Decides which cluster a node belongs to, before it starts any replica.
+final class ClusterBootstrap {
+    private static final System.Logger LOG = System.getLogger(ClusterBootstrap.class.getName());
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    private final DataDirectory data;
+    private final ClusterClient client;
+    private final List<String> listed;
+    private final String address;
+    private String explained = "";
+
+    /// @param listed the addresses that the node was started with; empty for a single node
+    ClusterBootstrap(DataDirectory data, ClusterClient client, List<String> listed, String address) {
+        this.data = data;
+        this.client = client;
+        this.listed = listed;
+        this.address = address;
+    }
+
+    /// The ids of the clusters of the other listed nodes that respond, by their addresses; 0 for a node that knows of none.
+    private Map<String, Long> clusters() {
+        Map<String, Long> found = new LinkedHashMap<>();
+        askOthers().forEach((node, status) -> status.join().ifPresent(said -> found.put(listed.get(node), said.cluster())));
+        return found;
+    }
+
+    private Map<Integer, CompletableFuture<Optional<NodeAnswer.Status>>> askOthers() {
+        return Maps.toMap(IntStream.range(0, listed.size()).filter(node -> node != data.identity().node()).iterator(),
+                node -> CompletableFuture.supplyAsync(() -> client.peers().describe(node, TIMEOUT),
+                        Threads.upkeep("leasehold-admission")::start));
+    }
+
+    /// Whether to take a message of Raft from a node of `cluster`, or of none. It may block.
+    ///
+    /// Founders run Raft before they have an id. They may have the address of another cluster's member, or list one.
+    boolean takesMessageOf(long cluster) {
+        Peers peers = client.peers();
+        if (peers.cluster() == 0 && cluster != 0) {
+            CompletableFuture<Void> named = new CompletableFuture<>();
+            CompletableFuture<?>[] asked = askOthers().values().stream().map(status -> status.thenAccept(response -> response
+                    .filter(said -> said.cluster() == cluster || said.layout().cluster() == cluster).ifPresent(_ -> {
+                        peers.bindTo(cluster);
+                        named.complete(null);
+                    }))).toArray(CompletableFuture<?>[]::new);
+            CompletableFuture.anyOf(named, CompletableFuture.allOf(asked)).join();
+        }
+        return cluster == peers.cluster();
+    }
+
+    /// Checks a directory that has joined a cluster against the listed nodes.
+    ///
+    /// @throws UncheckedIOException if most of them belong to other clusters. Fewer may just have taken over the addresses of members.
+    void requireOwnCluster() {
+        long own = data.identity().cluster();
+        long foreign = clusters().values().stream().filter(cluster -> cluster != 0 && cluster != own).count();
+        if (own != 0 && 2 * foreign > listed.size()) {
+            throw refusal("it belongs to another cluster than the nodes in --members");
+        }
+    }
+
+    /// Notes the node's address in its directory. A copy has the ids of its original, so the other members could not tell the two apart.
+    ///
+    /// @param isOriginalAt whether another run of this member responds at an address
+    /// @throws UncheckedIOException if the directory was last used at another address, and that member still runs there
+    void requireNoOriginal(Predicate<String> isOriginalAt) {
+        String last = data.identity().address();
+        if (!last.isEmpty() && !last.equals(address) && isOriginalAt.test(last)) {
+            throw refusal("it is a copy of the directory of node " + data.identity().node() + ", which still runs at " + last
+                    + ". Stop that node to move it here; for a second cluster with the same data, use `dump --data` and `restore`");
+        }
+        if (listed.size() > 1) {
+            data.update(identity -> identity.at(address));
+        }
+    }
+
+    /// Tries once to found a cluster or to join one, and notes success in the directory.
+    ///
+    /// @throws UncheckedIOException if the cluster knows this node with another directory
+    void tryJoin() {
+        int node = data.identity().node();
+        client.peers().bindTo(0);
+        Map<String, Long> others = clusters();
+        Multiset<Long> ids = Multisets.copyHighestCountFirst(HashMultiset.create(Collections2.filter(others.values(), id -> id != 0)));
+        if (!ids.isEmpty()) {
+            long commonest = ids.iterator().next();
+            if (2 * ids.count(commonest) > ids.size()) {
+                join(node, commonest, 2 * ids.count(commonest) >= listed.size());
+            } else {
+                explain("node " + node + " waits, because its --members belong to different clusters: "
+                        + Maps.transformValues(others, Long::toHexString));
+            }
+        } else if (2 * (others.size() + 1) > listed.size()) {
+            // Any majority of a cluster that has formed includes a node that knows so.
+            List<Integer> founders = listed.isEmpty() ? List.of(node) : IntStream.range(0, listed.size()).boxed().toList();
+            data.update(identity -> identity.asFounder(founders));
+        } else {
+            explain("node " + node + " waits until most of its members run: " + listed);
+        }
+    }
+
+    /// @param isOfMost whether most of the listed nodes would belong to the cluster. One node may just have taken over an address.
+    private void join(int node, long cluster, boolean isOfMost) {
+        client.peers().bindTo(cluster);
+        try {
+            Optional<Layout.Member> seat = client.onCatalogue(new Operation.Find(""), client.begin("joining")).layout().member(node);
+            if (seat.isEmpty()) {
+                explain("node " + node + " waits to be admitted by `members add " + node + " " + address + "`");
+                return;
+            }
+            if (!isOfMost && !seat.get().address().equals(address)) {
+                explain("node " + node + " waits, because its --members seem to mix two clusters: some belong to one whose node " + node
+                        + " is at " + seat.get().address());
+                return;
+            }
+            Layout layout = client.onCatalogue(new Operation.Join(node, data.identity().directory(), address), client.begin("joining"))
+                    .layout();
+            layout.member(node).ifPresent(member -> data.update(identity -> identity.inCluster(cluster, member.generation())));
+        } catch (LeaseException e) {
+            explain("node " + node + " waits to join: " + e.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw refusal(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void explain(String wait) {
+        String reason = wait.split(":", 2)[0];
+        LOG.log(reason.equals(explained) ? Level.DEBUG : Level.INFO, wait);
+        explained = reason;
+    }
+
+    UncheckedIOException refusal(String reason) {
+        return DataDirectory.unusable(data.root(), new IOException(reason));
+    }
+
+    /// The members with which this node began the catalogue's group; none if it joined later.
+    List<Layout.Member> founders() {
+        return data.identity().founders().stream()
+                .map(node -> new Layout.Member(node, 0, node < listed.size() ? listed.get(node) : address, 0, false)).toList();
+    }
+
+    String address() {
+        return address;
+    }
+}

@@ -1,0 +1,235 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Proposer;
+import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.replication.state.LockChange;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the groups of a node what the catalogue says. Each round compares the two anew, so a step that fails or is interrupted by a crash
+/// is simply taken again. Only the node's keeper thread uses it.
+final class GroupReconciler {
+    private static final System.Logger LOG = System.getLogger(GroupReconciler.class.getName());
+    /// A group returns to its first node when that has been back for so long, which keeps the leaders spread.
+    private static final Duration RETURN_AFTER = Duration.ofSeconds(5);
+    private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
+    private static final int CATALOGUE = Place.CATALOGUE.group();
+
+    private final DataDirectory data;
+    private final Groups groups;
+    private final ClusterBootstrap admission;
+    private final PeerMonitor neighbours;
+    private final ClusterClient client;
+    private final Health health;
+    private final int self;
+    private final OrphanReplicaCleaner leftovers;
+    /// The members that were added to the founders, as of the last snapshot that was asked for.
+    private List<Layout.Member> newcomers = List.of();
+    /// The one request to the catalogue that is in flight. Without a majority it takes its whole timeout, and the rounds must go on.
+    private Future<?> errand = CompletableFuture.completedFuture(null);
+    /// The layout as of a moment after a group was seen to differ from this node's copy, which may be out of date.
+    private final AtomicReference<@Nullable Layout> confirmed = new AtomicReference<>();
+
+    GroupReconciler(DataDirectory data, Groups groups, ClusterBootstrap admission, PeerMonitor neighbours, ClusterClient client,
+            Health health) {
+        this.data = data;
+        this.groups = groups;
+        this.admission = admission;
+        this.neighbours = neighbours;
+        this.client = client;
+        this.health = health;
+        self = data.identity().node();
+        leftovers = new OrphanReplicaCleaner(self, groups, client);
+    }
+
+    /// Takes one round.
+    ///
+    /// @return false if the node has been removed from its cluster
+    boolean round() {
+        groups.ensure(CATALOGUE, admission.founders());
+        groups.tick();
+        CatalogueState catalogue = groups.catalogue();
+        Layout layout = catalogue.layout();
+        if (layout.cluster() == 0) {
+            found();
+            return true;
+        }
+        bindTo(layout);
+        rememberNewcomers(layout);
+        Layout newest = client.peers().layout();
+        Layout.Member me = newest.member(self).filter(member -> member.generation() == data.identity().generation()).orElse(null);
+        if (me == null && newest.version() >= data.identity().generation()) {
+            return leaveCatalogue(newest);
+        }
+        if (me != null && isRegistered(me)) {
+            keepReplicas(layout, catalogue);
+        }
+        Layout current = confirmed.getAndSet(null);
+        groups.ids().forEach(group -> lead(group, catalogue, newest, current));
+        return true;
+    }
+
+    private void found() {
+        Proposer proposer = groups.proposer(CATALOGUE);
+        if (proposer != null && proposer.isLeader() && errand.isDone() && !admission.founders().isEmpty()) {
+            errand = CompletableFuture.runAsync(() -> found(proposer), Threads.upkeep("leasehold-upkeep")::start);
+        }
+    }
+
+    /// A new cluster replicates its locks before it serves anyone, unless a founder is of 0.2.0.
+    private void found(Proposer proposer) {
+        // A leader that is still applying its log after a restart sees no cluster either.
+        NodeAnswer latest = proposer.propose(Command.repeatable(0, new Operation.Find("")), null, 0).join().answer();
+        if (!(latest instanceof NodeAnswer.Listing listing) || listing.layout().cluster() != 0) {
+            return;
+        }
+        List<Integer> others = admission.founders().stream().map(Layout.Member::node).filter(node -> node != self).toList();
+        Map<Integer, Boolean> upgraded = HealthProbe.upgraded(client.peers(), others, CHECKUP_TIMEOUT);
+        boolean hasHeardMost = 2 * (upgraded.size() + 1) > others.size() + 1;
+        if (upgraded.containsValue(false)
+                || (hasHeardMost && proposer.propose(new LockChange.Replicate(true)).join().answer() instanceof NodeAnswer.Lock)) {
+            Operation found = new Operation.Found(client.random().nextLong(1, Long.MAX_VALUE), admission.founders());
+            Response _ = proposer.propose(Command.repeatable(0, found), null, 0).join();
+        }
+    }
+
+    private void bindTo(Layout layout) {
+        long known = data.identity().cluster();
+        if (known != 0 && known != layout.cluster()) {
+            throw admission.refusal("its file `identity` and its groups belong to different clusters");
+        }
+        data.update(identity -> identity.inCluster(layout.cluster(), identity.generation()));
+        client.peers().bindTo(layout.cluster());
+        client.peers().learn(layout);
+    }
+
+    /// A node that starts applies its log only when the catalogue has a leader. To elect one, it needs the addresses that its `--members`
+    /// lacks, so they must be in the snapshot.
+    private void rememberNewcomers(Layout layout) {
+        List<Layout.Member> now = layout.members().stream().filter(member -> member.generation() > 0).toList();
+        if (!now.equals(newcomers)) {
+            newcomers = now;
+            groups.snapshot(CATALOGUE);
+        }
+    }
+
+    /// The catalogue's group may need this node's vote to let it go, and its leader may be this node.
+    private boolean leaveCatalogue(Layout layout) {
+        Proposer proposer = groups.proposer(CATALOGUE);
+        if (proposer != null && proposer.isLeader() && groups.isIdle(CATALOGUE)) {
+            groups.reconfigure(CATALOGUE, voters(CATALOGUE, layout));
+        }
+        return !groups.consistsOf(CATALOGUE, voters(CATALOGUE, layout)) && !isGoneFromCatalogue();
+    }
+
+    /// A leader stops sending entries to a node that is out, so that may never see the last one.
+    private boolean isGoneFromCatalogue() {
+        return neighbours.responding().stream().flatMap(node -> client.peers().describe(node, RETURN_AFTER).stream())
+                .flatMap(status -> status.replicas().stream())
+                .anyMatch(replica -> replica.group() == CATALOGUE && !replica.voters().isEmpty() && !replica.voters().contains(self));
+    }
+
+    private boolean isRegistered(Layout.Member me) {
+        long directory = data.identity().directory();
+        if (me.directory() != 0 && me.directory() != directory) {
+            throw admission.refusal("node " + self + " is a member with another data directory");
+        }
+        if (me.directory() == 0 || !me.address().equals(admission.address())) {
+            send(new Operation.Join(self, directory, admission.address()));
+        }
+        return me.directory() == directory;
+    }
+
+    private void keepReplicas(Layout layout, CatalogueState catalogue) {
+        for (Layout.Group group : layout.groups()) {
+            if (group.holders().contains(self) && layout.member(self).filter(this::isMe).isPresent()) {
+                groups.ensure(group.id(), group.founders().stream().anyMatch(this::isMe) ? group.founders() : List.of());
+            }
+        }
+        groups.ids().stream().filter(catalogue::isDisbanded).forEach(groups::delete);
+        leftovers.sweep(layout);
+    }
+
+    private boolean isMe(Layout.Member member) {
+        return member.node() == self && member.generation() == data.identity().generation();
+    }
+
+    private static List<Layout.Member> voters(int group, Layout layout) {
+        return group == CATALOGUE ? layout.members().stream().filter(member -> member.isActive() || member.isLeaving()).toList()
+                : layout.group(group).stream().flatMap(one -> one.nodes().stream()).flatMap(node -> layout.member(node).stream()).toList();
+    }
+
+    private void lead(int group, CatalogueState catalogue, Layout layout, @Nullable Layout current) {
+        Proposer proposer = groups.proposer(group);
+        List<Layout.Member> voters = voters(group, layout);
+        groups.abandonIfStuck(group, voters);
+        if (proposer == null || !proposer.isLeader() || !groups.isIdle(group) || voters.isEmpty()) {
+            return;
+        }
+        if (!groups.consistsOf(group, voters)) {
+            if (current != null && current.version() == layout.version()) {
+                groups.reconfigure(group, voters);
+            } else {
+                send(new Operation.Find(""));
+            }
+            return;
+        }
+        if (!health.report().troubles().isEmpty()) {
+            groups.handOver(group, voters.stream().map(Layout.Member::node).toList());
+        }
+        layout.group(group).ifPresent(wanted -> {
+            if (wanted.isMoving()) {
+                send(new Operation.Moved(group, wanted.nodes()));
+            } else if (proposer.replica().contents() instanceof Structures structures) {
+                handOver(wanted, structures);
+            }
+        });
+        if (proposer.replica().contents() instanceof Structures structures && errand.isDone()) {
+            // The client that destroyed it has not got as far.
+            structures.slots().stream().filter(slot -> catalogue.isDestroyed(new Place(group, slot))).findAny()
+                    .ifPresent(slot -> errand = proposer.propose(Command.repeatable(slot, new Operation.Drop()), null, 0));
+        }
+    }
+
+    /// A group goes to its first node, and away from one that has suspended an object, but only to a node that runs all its objects.
+    private void handOver(Layout.Group group, Structures structures) {
+        int first = group.nodes().getFirst();
+        if (structures.hasSuspendedObject()) {
+            groups.handOver(group.id(), group.nodes().stream().filter(node -> neighbours.runsObjects(node, group.id())).toList());
+        } else if (neighbours.hasRespondedFor(first, RETURN_AFTER)
+                && (structures.objects().isEmpty() || neighbours.runsObjects(first, group.id()))) {
+            groups.handBack(group.id(), first);
+        }
+    }
+
+    private void send(Operation.OnCatalogue operation) {
+        if (errand.isDone()) {
+            errand = CompletableFuture.runAsync(() -> {
+                try {
+                    confirmed.set(client.onCatalogue(operation, client.begin("upkeep of the cluster")).layout());
+                } catch (RuntimeException e) {
+                    LOG.log(e instanceof AccessDeniedException ? Level.WARNING : Level.DEBUG, "node {0}: {1}", self, e.getMessage());
+                }
+            }, Threads.upkeep("leasehold-upkeep")::start);
+        }
+    }
+}

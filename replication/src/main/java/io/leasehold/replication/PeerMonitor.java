@@ -1,0 +1,212 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Remembers what the other members last said of themselves. Thread-safe.
+final class PeerMonitor {
+    private static final System.Logger LOG = System.getLogger(PeerMonitor.class.getName());
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    /// A node that is starting or busy misses a few polls.
+    private static final int MISSES_PER_WARNING = 10;
+    /// A node that lacks the time asks for it so often, and does not wait for the next poll.
+    private static final long CLOCK_RETRY_NANOS = Duration.ofMillis(20).toNanos();
+    /// A member that has never run counts as one of this release when it has stayed away for so long.
+    private static final Duration LATE_START = Duration.ofSeconds(5);
+
+    private final int self;
+    private final Peers peers;
+    private final WallClocks clocks;
+    private final Supplier<Optional<Groups>> groups;
+    private final LongSupplier heapRoom;
+    private final LongSupplier clock;
+    private final long startNanos;
+    private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> misses = new ConcurrentHashMap<>();
+    /// The members that have shown to be of a later release than 0.2.0, to which none returns.
+    private final Set<Integer> upgraded = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> askingTime = ConcurrentHashMap.newKeySet();
+    private volatile long timeAskedNanos;
+
+    /// @param sinceNanos since when the node has responded each time
+    /// @param support empty unless it was asked for
+    /// @param heapLeadBytes how much more room its Java heap has than this node's. What this node applies meanwhile, that one mostly does
+    ///                      too, so the difference stays true for longer than the room.
+    private record Heard(long roomBytes, long heapLeadBytes, long sinceNanos, Optional<NodeAnswer.Support> support) {
+    }
+
+    PeerMonitor(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, LongSupplier heapRoom, LongSupplier clock) {
+        this.heapRoom = heapRoom;
+        this.self = self;
+        this.peers = peers;
+        this.clocks = clocks;
+        this.groups = groups;
+        this.clock = clock;
+        startNanos = clock.getAsLong();
+        timeAskedNanos = startNanos - CLOCK_RETRY_NANOS;
+    }
+
+    /// Asks the other members in the background.
+    ///
+    /// @param aboutObjects whether to ask also which objects they can run
+    void poll(boolean aboutObjects) {
+        List<Integer> members = peers.holders(Place.CATALOGUE.group());
+        heard.keySet().retainAll(members);
+        misses.keySet().retainAll(members);
+        upgraded.retainAll(members);
+        for (int node : members) {
+            if (node != self && asking.add(node)) {
+                Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects));
+            }
+        }
+    }
+
+    /// Founders compare their clocks before they know their cluster's id, and learn that at different moments.
+    private Optional<NodeAnswer.Status> describe(int node) {
+        long askedNanos = clock.getAsLong();
+        Optional<Peers.Report> report = peers.describeWithClock(node, TIMEOUT);
+        report.filter(said -> said.status().cluster() == 0 || said.status().cluster() == peers.cluster())
+                .ifPresent(said -> clocks.note(node, said.wallMicros(), askedNanos));
+        return report.map(Peers.Report::status).filter(said -> said.cluster() == peers.cluster());
+    }
+
+    private void ask(int node, boolean aboutObjects) {
+        try {
+            Optional<NodeAnswer.Status> status = describe(node);
+            Heard before = heard.get(node);
+            if (status.isPresent()) {
+                misses.remove(node);
+                if (!upgraded.contains(node) && HealthProbe.areKnownTo(peers, node, TIMEOUT)) {
+                    upgraded.add(node);
+                }
+                heard.put(node, new Heard(status.get().roomBytes(), askHeapLead(node, before),
+                        before != null ? before.sinceNanos : clock.getAsLong(),
+                        aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
+            } else {
+                heard.remove(node);
+                if (misses.merge(node, 1, Integer::sum) == MISSES_PER_WARNING) {
+                    LOG.log(Level.WARNING, "node {0} does not respond to node {1}, or belongs to another cluster", String.valueOf(node),
+                            String.valueOf(self));
+                }
+            }
+        } catch (IllegalStateException _) {
+            // This node is closing.
+        } finally {
+            asking.remove(node);
+        }
+    }
+
+    /// A node of 0.3.0 tells neither its time nor this.
+    private long askHeapLead(int node, @Nullable Heard before) {
+        try {
+            byte[] request = new Request(peers.cluster(), 0, new Request.HeapRoom()).encode();
+            return clocks.hasRead(node) && peers.call(node, request, TIMEOUT).answer() instanceof NodeAnswer.Value(long roomBytes)
+                    ? roomBytes - heapRoom.getAsLong() : 0;
+        } catch (LeaseException _) {
+            return before == null ? 0 : before.heapLeadBytes;
+        }
+    }
+
+    private List<Integer> voters() {
+        return groups.get().map(all -> all.voters(Place.CATALOGUE.group())).orElse(List.of());
+    }
+
+    /// See [WallClocks#majorityMicros]. It asks for the clocks that it lacks, since the keeper polls only when all groups have loaded.
+    OptionalLong majorityMicros() {
+        List<Integer> voters = voters();
+        OptionalLong time = clocks.majorityMicros(voters);
+        if (time.isEmpty() && clock.getAsLong() - timeAskedNanos >= CLOCK_RETRY_NANOS) {
+            timeAskedNanos = clock.getAsLong();
+            voters.stream().filter(node -> node != self && !clocks.hasRead(node) && askingTime.add(node))
+                    .forEach(node -> Threads.upkeep("leasehold-neighbour").start(() -> askTime(node)));
+        }
+        return time;
+    }
+
+    private void askTime(int node) {
+        try {
+            Optional<NodeAnswer.Status> _ = describe(node);
+        } catch (IllegalStateException _) {
+            // This node is closing.
+        } finally {
+            askingTime.remove(node);
+        }
+    }
+
+    /// Says so if this node's wall clock is wrong.
+    Optional<String> clockTrouble() {
+        return clocks.trouble(voters());
+    }
+
+    /// Whether a leader calls this node, while most members do not respond to it.
+    boolean cannotCallOut() {
+        List<Integer> voters = voters();
+        return !voters.isEmpty() && 2 * voters.stream().filter(misses::containsKey).count() >= voters.size()
+                && groups.get().filter(Groups::isFollowing).isPresent();
+    }
+
+    /// Whether all members are known to be later than 0.3.0, which would stop at the id of a term.
+    boolean areAllCurrent() {
+        Layout layout = peers.layout();
+        boolean isLate = clock.getAsLong() - startNanos > LATE_START.toNanos();
+        return groups.get().map(all -> all.proposer(Place.CATALOGUE.group())).filter(one -> !one.replica().history().isEmpty()).isPresent()
+                || (layout.cluster() != 0 && layout.members().stream().allMatch(member -> member.node() == self
+                        || clocks.hasRead(member.node()) || (isLate && member.directory() == 0 && !clocks.abstains(member.node()))));
+    }
+
+    boolean missesAny() {
+        return !misses.isEmpty();
+    }
+
+    /// The others that respond.
+    List<Integer> responding() {
+        return List.copyOf(heard.keySet());
+    }
+
+    /// Whether a member of 0.2.0 may be running, which would stop at an authority of another length than the usual one.
+    boolean mayIncludeEarlierRelease() {
+        return peers.holders(Place.CATALOGUE.group()).stream()
+                .anyMatch(node -> node != self && !upgraded.contains(node) && misses.getOrDefault(node, 0) < MISSES_PER_WARNING);
+    }
+
+    boolean hasRespondedFor(int node, Duration time) {
+        Heard last = heard.get(node);
+        return last != null && clock.getAsLong() - last.sinceNanos >= time.toNanos();
+    }
+
+    /// Whether a node has said that it has suspended no object of a group.
+    boolean runsObjects(int node, int group) {
+        Heard last = heard.get(node);
+        return last != null && last.support.filter(support -> !support.suspendedGroups().contains(group)).isPresent();
+    }
+
+    /// The least room on this node's Java heap, and in the memory and on the heaps of the group's other nodes that respond.
+    long roomBytes(int group) {
+        long ownBytes = heapRoom.getAsLong();
+        long least = ownBytes;
+        for (int node : peers.layout().holders(group)) {
+            Heard last = heard.get(node);
+            least = last == null ? least : Math.min(least, Math.min(last.roomBytes, ownBytes + last.heapLeadBytes));
+        }
+        return least;
+    }
+}

@@ -1,0 +1,368 @@
+package io.leasehold.replication;
+
+import com.google.common.base.Throwables;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.call.Call;
+import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.names.DurableIdentity;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.stream.StreamHandler;
+import io.leasehold.rdma.internal.stream.StreamRequest;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Proposer;
+import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.replication.state.ObjectReplicaState;
+import io.leasehold.replication.state.ReplicaState;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.replication.stream.IncomingStreams;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the calls of clients and of other nodes. Thread-safe.
+final class ReplicationProvider implements CallProvider, StreamHandler, IncomingStreams.Service, DurableIdentity {
+    private static final int NAMES_MAX = 256;
+    private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
+
+    private final ReplicaAccessPolicy guard;
+    private final ReplicaQuotas quotas;
+    private final ObjectHost objects;
+    private final DataDirectory data;
+    private final Host host;
+    private final Health health;
+    private final Exports exports;
+    private final IncomingStreams streams;
+    /// Ratis may block, as to store a vote, and the thread of a session's connection must not.
+    private final ExecutorService raftThreads =
+            Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
+
+    /// How a request has come.
+    ///
+    /// @param bytes its length
+    /// @param mayBlock whether its thread serves nothing else
+    private record Origin(String principal, int bytes, boolean mayBlock) {
+    }
+
+    /// The node that it serves for.
+    interface Host {
+
+        /// `null` until the node has joined its cluster.
+        @Nullable Groups groups();
+
+        /// The response to [Request.Describe].
+        Response describe();
+
+        /// See [ClusterBootstrap#takesMessageOf].
+        boolean takesMessageOf(long cluster);
+
+        /// See [LockService].
+        Duration lockGrace();
+
+        Budget budget();
+    }
+
+    ReplicationProvider(ReplicaAccessPolicy guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Host host, Health health,
+            LongSupplier clock) {
+        this.guard = guard;
+        this.quotas = quotas;
+        this.objects = objects;
+        this.data = data;
+        this.host = host;
+        this.health = health;
+        exports = new Exports(guard, raftThreads);
+        streams = new IncomingStreams(data.identity().node(), this, clock);
+    }
+
+    @Override
+    public String name() {
+        return Request.PROVIDER;
+    }
+
+    /// The target stands for all structures, so [#serve] asks the policy about the one that is meant.
+    @Override
+    public Set<AccessRight> rights(byte[] request) {
+        return Set.of(AccessRight.READ);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> serve(Call call) {
+        return serve(call.principal(), call.request(), false);
+    }
+
+    @Override
+    public boolean handle(StreamRequest request) {
+        return streams.handle(request);
+    }
+
+    @Override
+    public boolean admits(String principal) {
+        return guard.may(principal, ReplicaAccessPolicy.RAFT, true);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> serveMember(byte[] request) {
+        return serve(AccessPolicy.NODE_PRINCIPAL, request, true);
+    }
+
+    @Override
+    public void onHangUp(int node) {
+        Groups all = host.groups();
+        if (all != null) {
+            all.suspect(node);
+        }
+    }
+
+    private CompletableFuture<byte[]> serve(String principal, byte[] bytes, boolean mayBlock) {
+        Request request;
+        try {
+            request = Request.decode(bytes);
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Invalid(String.valueOf(e.getMessage()))).encode());
+        }
+        CompletableFuture<Response> response = serve(new Origin(principal, bytes.length, mayBlock), request);
+        boolean tellsPosition = request.hasPremise();
+        int group = request.group();
+        CompletableFuture<byte[]> encoded = response.thenApply(one -> (tellsPosition ? one.at(positionIn(group)) : one).encode());
+        if (!encoded.isDone()) {
+            // A dependent stage does not pass a cancellation back.
+            CompletableFuture<byte[]> _ = encoded.whenComplete((_, _) -> response.cancel(false));
+        }
+        return encoded;
+    }
+
+    @Override
+    public long cluster() {
+        return data.identity().cluster();
+    }
+
+    private LogPosition positionIn(int group) {
+        Groups all = host.groups();
+        Proposer proposer = all == null ? null : all.proposer(group);
+        return proposer == null ? LogPosition.NONE : proposer.replica().history().last();
+    }
+
+    private CompletableFuture<Response> serve(Origin call, Request request) {
+        long cluster = data.identity().cluster();
+        if (request.cluster() != 0 && cluster != 0 && request.cluster() != cluster) {
+            return now(new NodeAnswer.OtherCluster());
+        }
+        Groups all = host.groups();
+        if (request.body() instanceof Request.Describe) {
+            return CompletableFuture.completedFuture(host.describe());
+        }
+        if (request.body() instanceof Request.Checkup) {
+            return now(health.report());
+        }
+        if (request.body() instanceof Request.HeapRoom) {
+            return now(new NodeAnswer.Value(host.budget().storedRoom()));
+        }
+        if (request.body() instanceof Request.Types) {
+            return now(new NodeAnswer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
+        }
+        if (all != null && request.body() instanceof Request.Raft raft) {
+            guard.check(call.principal(), ReplicaAccessPolicy.RAFT, true);
+            return call.mayBlock() ? receive(all, request, raft)
+                    : CompletableFuture.completedFuture(raft).thenComposeAsync(one -> receive(all, request, one), raftThreads);
+        }
+        Proposer proposer = all == null ? null : all.proposer(request.group());
+        if (all == null || proposer == null) {
+            return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : now(new NodeAnswer.NotLeader(-1));
+        }
+        if (request.body() instanceof Request.Page page) {
+            return exports.page(call.principal(), page, proposer.replica());
+        }
+        if (!proposer.isLeader()) {
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        return request.group() == Place.CATALOGUE.group() ? onCatalogue(call, request, proposer, all)
+                : onStructure(call, request, proposer, all.catalogue());
+    }
+
+    private CompletableFuture<Response> receive(Groups all, Request request, Request.Raft raft) {
+        try {
+            if (!host.takesMessageOf(request.cluster())) {
+                return now(new NodeAnswer.Invalid("this node does not know the sender to be of its cluster"));
+            }
+            return all.receive(request.group(), raft)
+                    .handle((reply, failure) -> new Response(0, failure == null ? new NodeAnswer.Data(reply) : refusal(failure)));
+        } catch (IOException | RuntimeException e) {
+            return now(refusal(e));
+        }
+    }
+
+    private static NodeAnswer refusal(Throwable failure) {
+        return new NodeAnswer.Invalid(Throwables.getRootCause(failure).toString());
+    }
+
+    private CompletableFuture<Response> onCatalogue(Origin call, Request request, Proposer proposer, Groups all) {
+        CatalogueState catalogue = all.catalogue();
+        if (request.body() instanceof Request.Demands) {
+            guard.check(call.principal(), ReservedNames.MEMBERS, true);
+            return ifUpgraded(all, () -> CompletableFuture.supplyAsync(() -> new Response(0,
+                    new NodeAnswer.Data(new Encoder().list(catalogue.demands(), (out, demand) -> demand.encode(out)).toBytes())),
+                    raftThreads));
+        }
+        if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
+            return new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(), raftThreads).serve(asked);
+        }
+        if (request.body() instanceof Request.Names(String after)) {
+            // A policy may refuse most of many names, and the connection's thread must not ask it about all.
+            return CompletableFuture.supplyAsync(() -> names(call.principal(), catalogue, after), raftThreads);
+        }
+        if (!(request.body() instanceof Request.Propose(Command command) && command.operation() instanceof Operation.OnCatalogue known)) {
+            return now(new NodeAnswer.Invalid("the catalogue is no structure"));
+        }
+        guard.check(call.principal(), known);
+        Operation asked = known instanceof Operation.CreateSpread spread ? spread.create() : known;
+        if ((asked instanceof Operation.Create && host.budget().bookkeepingRoom() < 0) || quotas.refuses(call.principal(), asked, 0)) {
+            return now(new NodeAnswer.Full());
+        }
+        if (catalogue.layout().cluster() == 0) {
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        int bytes = call.bytes();
+        return CatalogueState.needsUpgrade(known) ? ifUpgraded(all, () -> proposer.propose(command, null, bytes))
+                : proposer.propose(command, null, bytes);
+    }
+
+    /// Refuses unless all members are known to be of a later release than 0.2.0.
+    private CompletableFuture<Response> ifUpgraded(Groups all, Supplier<CompletableFuture<Response>> action) {
+        CatalogueState catalogue = all.catalogue();
+        return catalogue.isUpgraded() ? action.get()
+                : CompletableFuture.supplyAsync(() -> HealthProbe.mayBeEarlier(all.peers(), catalogue.layout(), CHECKUP_TIMEOUT),
+                        raftThreads)
+                        .thenCompose(nodes -> nodes.isEmpty() ? action.get()
+                                : now(new NodeAnswer.Invalid("the nodes " + nodes + " run 0.2.0, or do not respond")));
+    }
+
+    private Response names(String principal, CatalogueState catalogue, String after) {
+        List<Structure> page = catalogue.after(after).filter(one -> guard.may(principal, one.spec().target(), false))
+                .limit(NAMES_MAX).toList();
+        return new Response(0, new NodeAnswer.Data(new Encoder().list(page, (out, structure) -> structure.encode(out)).toBytes()));
+    }
+
+    private CompletableFuture<Response> onStructure(Origin call, Request request, Proposer proposer, CatalogueState catalogue) {
+        if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands
+                || request.body() instanceof Request.OnLocks) {
+            return now(new NodeAnswer.Invalid("only the catalogue has names and locks"));
+        }
+        if (request.body() instanceof Request.Export export) {
+            return exports.begin(call.principal(), request.group(), export, proposer, catalogue);
+        }
+        int slot = switch (request.body()) {
+            case Request.Propose(Command command) -> command.slot();
+            case Request.Authorise authorise -> authorise.slot();
+            case Request.Await await -> await.slot();
+            case Request.Query query -> query.slot();
+            case Request.Events events -> events.slot();
+            case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
+                    Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _ ->
+                throw new IllegalStateException("served before");
+        };
+        Place place = new Place(request.group(), slot);
+        ReplicaState held = proposer.replica().find(slot);
+        Spec spec = held != null ? held.spec() : catalogue.specAt(place);
+        if (spec == null) {
+            // Unless it is destroyed, this node's copy of the catalogue has yet to catch up.
+            return catalogue.isDestroyed(place) ? destroyed() : CompletableFuture.completedFuture(proposer.redirect());
+        }
+        if (request.premise().structure() != 0 && request.premise().structure() != spec.fingerprint()) {
+            return destroyed();
+        }
+        guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
+        if (!proposer.replica().history().has(request.premise().since())) {
+            return proposer.refute(request.premise().since(), slot, spec);
+        }
+        if (request.body() instanceof Request.Query
+                || (request.body() instanceof Request.Propose(Command one) && one.operation() instanceof Operation.OnObject)) {
+            return onObject(call, request.body(), proposer, slot, spec);
+        }
+        if (request.body() instanceof Request.Propose(Command one)) {
+            guard.checkChange(call.principal(), spec.target(), one.operation());
+            if (quotas.refuses(call.principal(), one.operation(), call.bytes())) {
+                return now(new NodeAnswer.Full());
+            }
+        }
+        return switch (request.body()) {
+            case Request.Propose(Command command) when command.operation() instanceof Operation.Configure change -> change.isQuery()
+                    ? proposer.settings(slot, spec)
+                    : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
+            case Request.Propose(Command command) -> proposer.propose(command, spec, call.bytes());
+            case Request.Await await -> proposer.await(slot, await.forRoom());
+            case Request.Events events ->
+                spec.hasEvents() ? proposer.events(events, spec) : now(new NodeAnswer.Invalid("'" + spec.name() + "' has no events"));
+            default -> proposer.authorise(slot, spec);
+        };
+    }
+
+    private CompletableFuture<Response> onObject(Origin call, Request.Body body, Proposer proposer, int slot, Spec spec) {
+        if (!spec.kind().isObject()) {
+            return now(new NodeAnswer.Invalid("'" + spec.name() + "' is no object"));
+        }
+        ReplicaState held = proposer.replica().find(slot);
+        String obstacle = held instanceof ObjectReplicaState object && object.suspension() != null ? object.suspension()
+                : objects.lack(spec);
+        if (obstacle != null) {
+            if (held == null) {
+                // Once it is attached and suspended, the keeper hands the group to a node that can run it.
+                CompletableFuture<Response> _ = proposer.propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
+            }
+            return now(new NodeAnswer.Suspended(false, obstacle));
+        }
+        if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Invoke invoke) {
+            int bytes = call.bytes();
+            NodeAnswer refusal = objects.refusal(spec, invoke.operation(), () -> isFull(call, invoke, bytes), proposer::isUpgraded);
+            return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
+        }
+        if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {
+            guard.checkChange(call.principal(), spec.target(), load);
+            int bytes = load.bytes().length;
+            return isFull(call, load, bytes) ? now(new NodeAnswer.Full())
+                    : ifUpgraded(Objects.requireNonNull(host.groups()), () -> proposer.propose(command, spec, call.bytes()));
+        }
+        return proposer.query((Request.Query) body, spec);
+    }
+
+    private boolean isFull(Origin call, Operation.OnObject operation, int bytes) {
+        return bytes > Math.max(0, host.budget().storedRoom()) || quotas.refuses(call.principal(), operation, bytes);
+    }
+
+    private static CompletableFuture<Response> destroyed() {
+        return now(NodeAnswer.Missing.GONE);
+    }
+
+    private static CompletableFuture<Response> now(NodeAnswer answer) {
+        return CompletableFuture.completedFuture(new Response(0, answer));
+    }
+
+    @Override
+    public void close() {
+        streams.close();
+        raftThreads.shutdown();
+    }
+}

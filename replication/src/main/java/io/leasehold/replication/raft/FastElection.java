@@ -1,0 +1,118 @@
+package io.leasehold.replication.raft;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+
+/// Calls an election as soon as a group's leader has hung up and responds to no other replica, without waiting for the election timeout.
+/// Raft is safe whenever elections come. The question to the others stands for the pre-vote, which they would refuse so early. It keeps
+/// a replica that is cut off from deposing a working leader, and picks one candidate. Thread-safe.
+final class FastElection {
+
+    private static final System.Logger LOG = System.getLogger(FastElection.class.getName());
+
+    private final int group;
+    private final RaftServer.Division division;
+    private final Peers peers;
+    private final GroupContext node;
+    private final AtomicBoolean isAsking = new AtomicBoolean();
+
+    FastElection(int group, RaftServer.Division division, Peers peers, GroupContext node) {
+        this.group = group;
+        this.division = division;
+        this.peers = peers;
+        this.node = node;
+    }
+
+    /// Finds out in the background whether this replica should succeed a member.
+    void suspect(int member) {
+        RaftPeerId leader = division.getInfo().getLeaderId();
+        if (leader != null && Names.node(leader) == member && isAsking.compareAndSet(false, true)) {
+            Threads.daemon("leasehold-vacancy-" + group).start(() -> {
+                try {
+                    succeed(leader);
+                } catch (IOException | RuntimeException e) {
+                    LOG.log(Level.DEBUG, () -> "group " + group + " waits for its election timeout", e);
+                } finally {
+                    isAsking.set(false);
+                }
+            });
+        }
+    }
+
+    private void succeed(RaftPeerId leader) throws IOException {
+        if (!hasLostLeader() || !node.condition().get().mayLead(group)) {
+            return;
+        }
+        TermIndex last = lastEntry();
+        byte[] claim = new Encoder().i32(Names.node(division.getId())).i64(last.getTerm()).i64(last.getIndex()).toBytes();
+        byte[] request = new Request(peers.cluster(), group, new Request.Raft(Transport.VACANCY, claim)).encode();
+        Collection<RaftPeer> voters = division.getRaftConf().getCurrentPeers();
+        int supporters = 0;
+        for (RaftPeer voter : voters) {
+            if (voter.getId().equals(division.getId())) {
+                supporters++;
+            } else if (!voter.getId().equals(leader) && ask(voter, request) instanceof NodeAnswer.Data(byte[] verdict)) {
+                if (!Decoder.read(verdict, Decoder::bool)) {
+                    return;
+                }
+                supporters++;
+            }
+        }
+        if (2 * supporters > voters.size() && division.getRaftConf().getPreviousPeers().isEmpty()
+                && division.getRaftConf().getPeer(division.getId()) != null) {
+            // This is what the leader would send to hand over, so Ratis refuses it if the term has changed meanwhile.
+            division.getRaftServer().startLeaderElection(StartLeaderElectionRequestProto.newBuilder().setLeaderLastEntry(last.toProto())
+                    .setServerRequest(RaftRpcRequestProto.newBuilder().setRequestorId(leader.toByteString())
+                            .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(Names.group(group)))).build());
+        }
+    }
+
+    private @Nullable NodeAnswer ask(RaftPeer voter, byte[] request) {
+        try {
+            return peers.call(Names.node(voter.getId()), request, node.timeouts().election()).answer();
+        } catch (LeaseException _) {
+            return null;
+        }
+    }
+
+    /// Says whether this replica has lost the leader too, and leaves the election to the one that asks. The longer log goes first, and
+    /// then the lower number. It may block.
+    ///
+    /// @param claim `node:i32 lastTerm:i64 lastIndex:i64`
+    byte[] judge(byte[] claim) {
+        boolean goesFirst = Decoder.read(claim, in -> {
+            int candidate = in.i32();
+            int order = TermIndex.valueOf(in.i64(), in.i64()).compareTo(lastEntry());
+            return order > 0 || (order == 0 && (candidate < Names.node(division.getId()) || !node.condition().get().mayLead(group)));
+        });
+        return new Encoder().bool(goesFirst && hasLostLeader()).toBytes();
+    }
+
+    private boolean hasLostLeader() {
+        int leader = Names.node(division.getInfo().getLeaderId());
+        return division.getInfo().isFollower() && leader >= 0 && peers.describe(leader, node.timeouts().election()).isEmpty();
+    }
+
+    /// A replica with nothing but a snapshot comes last.
+    private TermIndex lastEntry() {
+        return Objects.requireNonNullElse(division.getRaftLog().getLastEntryTermIndex(), TermIndex.INITIAL_VALUE);
+    }
+}

@@ -1,0 +1,70 @@
+package io.leasehold.replication.raft;
+
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import org.apache.ratis.server.DivisionInfo;
+import org.jspecify.annotations.Nullable;
+
+/// Implements the leader's part of the rule for one-sided reads: it grants authorities, and it does nothing while one of an earlier leader
+/// may last. `authority.pml` among the tests is the model of this rule. Only the proposer passes it, and any thread may ask for the
+/// authority.
+final class LeaderLease {
+    /// A clock may run so many tenths fast or slow, which is the most that Linux lets NTP slew it; chrony stays within 8.3 %.
+    private static final int DRIFT_TENTHS = 1;
+    private static final long POLL_NANOS = 1_000_000;
+
+    private final Replica replica;
+    private final LongSupplier clock;
+    private long passedTerm = -1;
+    private volatile @Nullable Authority authority;
+
+    /// Until `untilNanos`, no later term acknowledges a write.
+    record Authority(long term, long untilNanos, int millis) {
+        boolean isMostlyLeft(long nowNanos) {
+            return untilNanos - nowNanos > TimeUnit.MILLISECONDS.toNanos(millis) / 2;
+        }
+    }
+
+    LeaderLease(Replica replica, LongSupplier clock) {
+        this.replica = replica;
+        this.clock = clock;
+    }
+
+    /// Waits until this node may propose, and returns its term; -1 if it does not lead.
+    long pass(DivisionInfo role) {
+        while (role.isLeader() && role.isAlive() && !Thread.currentThread().isInterrupted()) {
+            long term = role.getCurrentTerm();
+            // A leader begins its term with an entry, so it has applied all earlier ones when it has applied that.
+            if (term == passedTerm || (role.isLeaderReady() && replica.getLastAppliedTermIndex().getTerm() == term && hasWaited())) {
+                passedTerm = term;
+                return term;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        return -1;
+    }
+
+    private boolean hasWaited() {
+        OptionalLong last = replica.authorisedNanos();
+        return last.isEmpty() || clock.getAsLong() - last.getAsLong() >= waitNanos(replica.authorityMillis());
+    }
+
+    /// How long a fast clock must wait to outlast an authority that slow clocks measure.
+    static long waitNanos(int authorityMillis) {
+        return Math.ceilDiv(TimeUnit.MILLISECONDS.toNanos(authorityMillis) * (10 + DRIFT_TENTHS), 10 - DRIFT_TENTHS);
+    }
+
+    /// Notes that this node has applied an authority of its own.
+    ///
+    /// @param proposedNanos a time before it appended that, and hence before any other node applied it
+    void grant(long term, long proposedNanos, int millis) {
+        authority = new Authority(term, proposedNanos + TimeUnit.MILLISECONDS.toNanos(millis), millis);
+    }
+
+    /// The latest authority, which may have ended.
+    @Nullable Authority authority() {
+        return authority;
+    }
+}

@@ -1,0 +1,174 @@
+package io.leasehold.replication.raft;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+
+/// Has Ratis handle the messages for one replica, and lets a response out only when all that it promises is durable. Thread-safe.
+final class RaftRpcHandler {
+    private final int group;
+    private final RaftServer.Division division;
+    private final RaftServer server;
+    private final Replica replica;
+    private final boolean hasForgotten;
+    private final GroupContext node;
+    // Guarded by this, which is held while Ratis takes an append or a piece of a snapshot.
+    private CompletableFuture<?> appending = CompletableFuture.completedFuture(null);
+    private Span appended = new Span(0, 0, 0);
+    private boolean isClosed;
+
+    /// What tells appends apart.
+    private record Span(long term, long first, int count) {
+    }
+
+    RaftRpcHandler(int group, RaftServer.Division division, Replica replica, boolean hasForgotten, GroupContext node) {
+        this.group = group;
+        this.division = division;
+        this.replica = replica;
+        this.hasForgotten = hasForgotten;
+        this.node = node;
+        server = division.getRaftServer();
+    }
+
+    /// It may block, as to store a vote.
+    CompletableFuture<byte[]> receive(Request.Raft call) throws IOException {
+        if (node.condition().get().isDiskHung()) {
+            // Each message would keep a thread.
+            throw new IOException("the disk of this node hangs");
+        }
+        if (hasForgotten && replica.snapshots().getLatestSnapshot() == null && division.getRaftLog().getNextIndex() == 0
+                && !admitsAnew(call)) {
+            throw new IOException("this node has deleted its replica of group " + group + ", and waits to be admitted again");
+        }
+        CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
+            case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
+            case Transport.APPEND -> append(Transport.limitCommit(AppendEntriesRequestProto.parseFrom(call.message())));
+            case Transport.SNAPSHOT -> CompletableFuture.completedFuture(install(InstallSnapshotRequestProto.parseFrom(call.message())));
+            case Transport.ELECT -> CompletableFuture.completedFuture(campaign(StartLeaderElectionRequestProto.parseFrom(call.message())));
+            default -> throw Decoder.unknown("Raft method", call.method());
+        };
+        return reply.thenApply(MessageLite::toByteArray);
+    }
+
+    /// Restarts the election timeout, and returns true, if a heartbeat would have told this replica nothing else.
+    boolean follows(Heartbeats.Beat beat) {
+        DivisionInfo role = division.getInfo();
+        return role.getLeaderId() != null && role.getCurrentTerm() == beat.term() && !node.condition().get().isDiskHung()
+                && division.getRaftLog().getLastCommittedIndex() == beat.index() && ElectionTimer.restart(division);
+    }
+
+    /// A node that returns to a group has its old name, and none of its old promises. It must neither make a majority for a peer that has
+    /// missed its leaving, nor replay the entries by which it was a member. So it begins with a snapshot of a time when it was none.
+    private boolean admitsAnew(Request.Raft call) throws IOException {
+        if (call.method() != Transport.SNAPSHOT) {
+            return false;
+        }
+        InstallSnapshotRequestProto request = InstallSnapshotRequestProto.parseFrom(call.message());
+        LogEntryProto entry = request.getLastRaftConfigurationLogEntryProto();
+        RaftConfigurationProto members = entry.getConfigurationEntry();
+        return request.getSnapshotChunk().getTermIndex().getIndex() >= entry.getIndex()
+                && Stream.concat(members.getPeersList().stream(), members.getOldPeersList().stream())
+                        .noneMatch(peer -> peer.getId().equals(server.getId().toByteString()));
+    }
+
+    /// A node must not answer for an earlier one of its number.
+    private void checkAddressee(RaftRpcRequestProto header) throws IOException {
+        if (!header.getReplyId().equals(server.getId().toByteString())) {
+            throw new IOException("this is " + server.getId() + ", not " + header.getReplyId().toStringUtf8());
+        }
+    }
+
+    private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        RequestVoteReplyProto reply = server.requestVote(request);
+        if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
+            replica.promises().keepTerm(request.getCandidateTerm());
+        }
+        return reply;
+    }
+
+    private StartLeaderElectionReplyProto campaign(StartLeaderElectionRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        if (!node.condition().get().mayLead(group)) {
+            throw new IOException("this node cannot lead group " + group + " now");
+        }
+        return server.startLeaderElection(request);
+    }
+
+    /// Ratis has a repeated append wait for the sync of the first, but takes any append that begins at the same index for a repetition.
+    /// It would then acknowledge entries of a new leader that it has not even stored, so only a true repetition may pass early.
+    private synchronized CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        int count = request.getEntriesCount();
+        Span span = new Span(request.getLeaderTerm(), count == 0 ? -1 : request.getEntries(0).getIndex(), count);
+        if (!span.equals(appended)) {
+            awaitAppends();
+        }
+        CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request).thenApply(said -> confirm(request, said));
+        appending = appending.isDone() ? reply : CompletableFuture.allOf(appending, reply);
+        appended = span;
+        return reply;
+    }
+
+    private void awaitAppends() throws IOException {
+        try {
+            Uninterruptibles.getUninterruptibly(appending, node.timeouts().append());
+        } catch (ExecutionException _) {
+            // Its sender has been told.
+        } catch (TimeoutException e) {
+            throw new IOException("group " + group + " is still syncing earlier entries", e);
+        }
+    }
+
+    private AppendEntriesReplyProto confirm(AppendEntriesRequestProto request, AppendEntriesReplyProto reply) {
+        if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            replica.promises().keepTerm(request.getLeaderTerm());
+            if (request.getEntriesCount() > 0) {
+                TermIndex last = TermIndex.valueOf(request.getEntriesList().getLast());
+                replica.promises().afterAppend(last, division.getRaftLog().getFlushIndex());
+            }
+            replica.snapshots().discardPieces();
+        }
+        return reply;
+    }
+
+    /// Ratis forgets the writes that its log has queued when it installs a snapshot, and all later appends would wait for them.
+    private synchronized InstallSnapshotReplyProto install(InstallSnapshotRequestProto request) throws IOException {
+        checkAddressee(request.getServerRequest());
+        if (isClosed) {
+            throw new IOException("this replica of group " + group + " has stopped");
+        }
+        awaitAppends();
+        replica.promises().expectMembers(request.getLastRaftConfigurationLogEntryProto());
+        InstallSnapshotReplyProto reply = replica.snapshots().receive(request.getSnapshotChunk(), () -> server.installSnapshot(request));
+        if (reply.getServerReply().getSuccess()) {
+            replica.promises().keepTerm(request.getLeaderTerm());
+        }
+        return reply;
+    }
+
+    /// Waits for the piece of a snapshot that is being stored, and takes no more. The caller may then check or delete the files.
+    synchronized void close() {
+        isClosed = true;
+    }
+}

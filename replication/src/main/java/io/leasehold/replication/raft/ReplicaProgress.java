@@ -1,0 +1,13 @@
+package io.leasehold.replication.raft;
+
+import java.util.List;
+
+/// Says how far a replica is at one moment.
+///
+/// @param flushing the last entry that its log has begun to sync
+/// @param flushed the last that it has synced
+/// @param isTermStored whether Ratis has written its term to the disk
+/// @param damage a sentence for each damaged file
+public record ReplicaProgress(int group, long flushing, long flushed, long committed, long applied, boolean isTermStored,
+        List<String> damage) {
+}

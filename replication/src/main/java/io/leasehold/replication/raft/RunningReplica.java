@@ -1,0 +1,108 @@
+package io.leasehold.replication.raft;
+
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.Watermark;
+import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.replication.state.Structures;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+
+/// Holds the parts of a replica that runs. Thread-safe.
+record RunningReplica(int group, RaftServer.Division division, Proposer proposer, RaftRpcHandler inbox, Scrubber scrubber,
+        SnapshotTransfers transfers, FastElection vacancy) {
+    /// @param root of the data directory
+    /// @param hasForgotten whether this node has deleted an earlier replica of the group
+    static RunningReplica start(int group, RaftServer.Division division, Path root, boolean hasForgotten, Peers peers, GroupContext node) {
+        Replica replica = (Replica) division.getStateMachine();
+        Proposer proposer = new Proposer(group, division.getRaftServer(), division.getInfo(), replica, node);
+        Scrubber scrubber = new Scrubber(GroupFiles.of(root, group), replica.promises().watermark(), replica.snapshots());
+        proposer.start();
+        return new RunningReplica(group, division, proposer, new RaftRpcHandler(group, division, replica, hasForgotten, node), scrubber,
+                new SnapshotTransfers(group, scrubber, node.clock()), new FastElection(group, division, peers, node));
+    }
+
+    Replica replica() {
+        return proposer.replica();
+    }
+
+    long storedBytes() {
+        return replica().contents() instanceof Structures structures ? structures.storedBytes() : 0;
+    }
+
+    /// It takes no lock.
+    ReplicaProgress vitals() {
+        RaftLog log = division.getRaftLog();
+        DurabilityBarrier promises = replica().promises();
+        return new ReplicaProgress(group, promises.flushingIndex(), log.getFlushIndex(), log.getLastCommittedIndex(),
+                division.getInfo().getLastAppliedIndex(), division.getInfo().getCurrentTerm() <= promises.storedTerm(), scrubber.damage());
+    }
+
+    /// Whether it needs attention even if no entry comes.
+    ///
+    /// @param soonMicros how far to look ahead
+    boolean hasWork(long soonMicros) {
+        return division.getInfo().getLeaderId() == null
+                || division.getInfo().getLastAppliedIndex() < division.getRaftLog().getNextIndex() - 1
+                || proposer.isDueWithin(soonMicros)
+                || (replica().contents() instanceof CatalogueState catalogue && catalogue.locks().rows().findAny().isPresent());
+    }
+
+    /// Lets time pass if this node leads, and takes a snapshot if one is due.
+    void tick() {
+        if (proposer.isLeader()) {
+            proposer.tick();
+            proposer.expireLocks();
+        }
+        replica().snapshotIfDue(index -> {
+            CompletableFuture<Long> _ = division.getRaftLog().purge(index);
+        });
+    }
+
+    /// Whether the snapshot that a new member would get is as recent as [RaftRpcHandler] may demand; otherwise it has one written. A
+    /// replica with a suspended object cannot write one, and must still be able to replace a member.
+    boolean prepareAdmission(long nowNanos) {
+        long members = division.getRaftConf().getLogEntryIndex();
+        return !(replica().contents() instanceof Structures structures) || structures.hasSuspendedObject()
+                || (division.getInfo().getLastAppliedIndex() >= members && replica().snapshots().cover(members, nowNanos));
+    }
+
+    /// Syncs the watermark if it has changed. In a probe, the catalogue's is synced in any case.
+    ///
+    /// @param timer runs that sync
+    void syncWatermark(boolean isProbe, Consumer<Runnable> timer) {
+        DurabilityBarrier promises = replica().promises();
+        Watermark watermark = promises.watermark();
+        if ((isProbe || watermark.isDirty()) && replica().contents() instanceof Structures structures) {
+            long applied = division.getInfo().getLastAppliedIndex();
+            unlessStopped(() -> promises.orStop(() -> watermark.noteStored(structures.storedBytes(), applied)));
+        }
+        if (watermark.isDirty() || (isProbe && group == Place.CATALOGUE.group())) {
+            timer.accept(() -> unlessStopped(() -> promises.orStop(watermark::sync)));
+        }
+        // A candidate's vote for itself is then durable by the time it has won.
+        unlessStopped(() -> promises.keepTerm(0));
+    }
+
+    private void unlessStopped(Runnable step) {
+        try {
+            step.run();
+        } catch (UncheckedIOException e) {
+            if (!replica().isStopped()) {
+                throw e;
+            }
+        }
+    }
+
+    /// Takes no more requests, and applies nothing more.
+    void stop() {
+        proposer.close();
+        replica().stop();
+        LogEviction.end(division.getRaftLog());
+    }
+}

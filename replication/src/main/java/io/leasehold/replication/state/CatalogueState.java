@@ -1,0 +1,244 @@
+package io.leasehold.replication.state;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.GroupRequirements;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Holds the contents of group 0: members, groups, names and locks. Only the applier changes it, and other threads may use the public
+/// methods.
+public final class CatalogueState extends GroupContents {
+    private static final int NAMES_MAX = 1 << 16;
+    private static final int PARTITIONS_MAX = 64;
+    /// What the place of a structure takes of the Java heap, with a name and its codecs.
+    private static final long PLACE_BYTES = 768;
+
+    private final NavigableMap<String, Structure> byName = new ConcurrentSkipListMap<>();
+    private final Map<Place, Spec> byPlace = new ConcurrentHashMap<>();
+    /// The names of the structures whose nodes a program has chosen.
+    private final Set<String> pinned = new ConcurrentSkipListSet<>();
+    private final SlotChooser slots = new SlotChooser();
+    private final Assignment assignment = new Assignment(slots);
+    private final LockTable locks = new LockTable(this::layout);
+    private volatile Layout layout = Layout.UNFOUNDED;
+    private volatile int groupsMade;
+    private volatile boolean isUpgraded;
+
+    public Layout layout() {
+        return layout;
+    }
+
+    /// Whether a member of 0.2.0 would stop at an operation.
+    public static boolean needsUpgrade(Operation operation) {
+        return operation instanceof Operation.CreateSpread || operation instanceof Operation.Move
+                || (operation instanceof Operation.Create create && create.spec().hasEvents());
+    }
+
+    /// Whether the log has such an operation, so that no member is of 0.2.0.
+    public boolean isUpgraded() {
+        return isUpgraded;
+    }
+
+    /// One for each group that has structures.
+    public List<GroupRequirements> demands() {
+        ListMultimap<Integer, Spec> specs = MultimapBuilder.treeKeys().arrayListValues().build();
+        byPlace.forEach((place, spec) -> specs.put(place.group(), spec));
+        Set<Integer> fixed = pinnedGroups();
+        return specs.keySet().stream().map(group -> new GroupRequirements(group, fixed.contains(group),
+                specs.get(group).stream().filter(spec -> spec.kind().isObject()).map(Spec::type).distinct().toList())).toList();
+    }
+
+    private Set<Integer> pinnedGroups() {
+        return pinned.stream().flatMap(name -> Stream.ofNullable(byName.get(name))).flatMap(structure -> structure.places().stream())
+                .map(Place::group).collect(Collectors.toSet());
+    }
+
+    public LockTable locks() {
+        return locks;
+    }
+
+    NodeAnswer apply(LockChange change, ApplyContext now) {
+        isUpgraded = true;
+        return locks.apply(change, now);
+    }
+
+    @Override
+    void beginTerm(long id) {
+        isUpgraded = true;
+        slots.beginTerm(id);
+    }
+
+    /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.
+    public @Nullable Spec specAt(Place place) {
+        return byPlace.get(place);
+    }
+
+    /// The structures whose names come after `name`, in order.
+    public Stream<Structure> after(String name) {
+        return byName.tailMap(name, false).values().stream();
+    }
+
+    /// Whether a place holds no structure, and never will.
+    public boolean isDestroyed(Place place) {
+        return (isDisbanded(place.group()) || layout.group(place.group()).filter(group -> place.slot() < group.slots()).isPresent())
+                && !byPlace.containsKey(place);
+    }
+
+    /// Whether a group existed, and does not any more.
+    public boolean isDisbanded(int group) {
+        return group > 0 && group <= groupsMade && layout.group(group).isEmpty();
+    }
+
+    @Override
+    NodeAnswer execute(int slot, Operation operation, ApplyContext now) {
+        if (needsUpgrade(operation)) {
+            isUpgraded = true;
+        }
+        if (locks.isReplicated() && Command.repeatable(slot, operation).equals(LockRequest.PROBE)) {
+            Encoder out = new Encoder();
+            layout.encode(out);
+            return new NodeAnswer.Data(out.toBytes());
+        }
+        try {
+            Structure concerned = operation instanceof Operation.OnCatalogue known ? execute(known) : null;
+            if (!operation.isQuery()) {
+                assignment.settle(byPlace.keySet().stream().map(Place::group).collect(Collectors.toSet()));
+                publish();
+            }
+            return new NodeAnswer.Listing(layout, Optional.ofNullable(concerned));
+        } catch (IllegalArgumentException e) {
+            // Each operation makes all its checks before its first change.
+            return new NodeAnswer.Invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// Other threads read `groupsMade`, the layout and the places in that order, so they are written in the other.
+    private void publish() {
+        layout = assignment.layout();
+        groupsMade = assignment.groupsMade();
+    }
+
+    private @Nullable Structure execute(Operation.OnCatalogue operation) {
+        switch (operation) {
+            case Operation.Find(String name) -> {
+                return byName.get(name);
+            }
+            case Operation.Create create -> {
+                Structure existing = byName.get(create.spec().name());
+                return existing != null ? existing : create(create, false);
+            }
+            case Operation.CreateSpread(Operation.Create create, boolean isPinned) -> {
+                Structure structure = byName.get(create.spec().name());
+                if (structure == null) {
+                    structure = create(create, !isPinned && create.partitions() > 1);
+                    if (isPinned) {
+                        pinned.add(create.spec().name());
+                    }
+                }
+                return structure;
+            }
+            case Operation.Destroy(Spec.Kind kind, String name) -> {
+                return destroy(kind, name);
+            }
+            case Operation.Found(long cluster, List<Layout.Member> members) -> assignment.found(cluster, members);
+            case Operation.Join(int node, long directory, String address) -> assignment.join(node, directory, address);
+            case Operation.AddMember(int node, String address) -> assignment.add(node, address);
+            case Operation.RemoveMember(int node) -> assignment.remove(node);
+            case Operation.Move(int group, List<Integer> from, List<Integer> to) -> assignment.move(group, from, to);
+            case Operation.Moved(int group, List<Integer> nodes) -> assignment.moved(group, nodes);
+        }
+        return null;
+    }
+
+    private Structure create(Operation.Create create, boolean isSpread) {
+        Preconditions.checkArgument(byName.size() < NAMES_MAX, "the cluster has %s replicated structures already", NAMES_MAX);
+        Preconditions.checkArgument(create.partitions() >= 1 && create.partitions() <= PARTITIONS_MAX, "partitions is out of range");
+        assignment.checkPlaceable(create.spec().name(), create.replicas(), create.nodes());
+        List<Place> places = new ArrayList<>();
+        Map<Integer, Long> load = byPlace.keySet().stream().collect(Collectors.groupingBy(Place::group, Collectors.counting()));
+        Set<Integer> fixed = pinnedGroups();
+        for (int i = 0; i < create.partitions(); i++) {
+            places.add(isSpread
+                    ? assignment.spread(create.replicas(), create.nodes(), load, places.stream().map(Place::group).toList(), fixed)
+                    : assignment.place(create.replicas(), create.nodes(), load));
+            load.merge(places.getLast().group(), 1L, Long::sum);
+        }
+        return add(new Structure(create.spec(), create.replicas(), List.copyOf(places)));
+    }
+
+    private Structure add(Structure structure) {
+        byName.put(structure.spec().name(), structure);
+        structure.places().forEach(place -> byPlace.put(place, structure.spec()));
+        return structure;
+    }
+
+    private @Nullable Structure destroy(Spec.Kind kind, String name) {
+        Structure structure = byName.get(name);
+        if (structure != null) {
+            Preconditions.checkArgument(structure.spec().kind() == kind, "'%s' is %s, not %s; nothing was destroyed", name,
+                    structure.spec().kind().withArticle(), kind.withArticle());
+            byName.remove(name);
+            pinned.remove(name);
+            structure.places().forEach(byPlace::remove);
+        }
+        return structure;
+    }
+
+    @Override
+    long bookkeepingBytes() {
+        return PLACE_BYTES * byPlace.size() + locks.heapBytes();
+    }
+
+    @Override
+    Image capture() {
+        Encoder out = new Encoder().i32(groupsMade);
+        layout.encode(out);
+        out.list(byName.values(), (each, structure) -> structure.encode(each));
+        // A member of 0.2.0 must be able to load it as long as it can read the log.
+        if (isUpgraded) {
+            out.list(pinned, Encoder::text);
+            locks.encode(out);
+            slots.encode(out);
+        }
+        return Image.of(List.of(out.toBytes()));
+    }
+
+    @Override
+    void load(Supplier<byte[]> records) {
+        Decoder.read(records.get(), in -> {
+            assignment.restore(in.i32(), Layout.decode(in));
+            List<Structure> structures = in.list(Structure::decode);
+            isUpgraded = in.hasMore();
+            if (isUpgraded) {
+                pinned.addAll(in.list(Decoder::text));
+                locks.load(in);
+                slots.load(in);
+            }
+            return structures;
+        }).forEach(this::add);
+        publish();
+    }
+}

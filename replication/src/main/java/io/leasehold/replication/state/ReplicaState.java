@@ -1,0 +1,93 @@
+package io.leasehold.replication.state;
+
+import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.structures.internal.admin.backup.ExportWriter;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// Holds one replica's state of one structure in a group. Only the applier changes it, and other threads may use the public methods.
+public abstract sealed class ReplicaState permits TableReplicaState, ObjectReplicaState {
+    /// With the settings that it has now.
+    volatile Entry.Attach origin;
+
+    ReplicaState(Entry.Attach origin) {
+        this.origin = origin;
+    }
+
+    static ReplicaState create(Entry.Attach origin, Tables tables, ObjectHost host) {
+        return switch (origin.spec().kind()) {
+            case MAP -> new MapReplicaState(origin, tables);
+            case QUEUE -> new QueueReplicaState(origin, tables);
+            case COUNTER, MEMORY -> new MemoryReplicaState(origin, tables);
+            case OBJECT, SORTED_MAP -> new ObjectReplicaState(origin, tables, host);
+        };
+    }
+
+    public Spec spec() {
+        return origin.spec();
+    }
+
+    /// The name of the heap that clients read; empty if there is none.
+    public abstract String heap();
+
+    /// Whether a blocked caller should try again.
+    public boolean isReady(boolean forRoom) {
+        return true;
+    }
+
+    /// When [#expire] next has something to do.
+    long dueMicros() {
+        return Long.MAX_VALUE;
+    }
+
+    void expire(ApplyContext now) {
+    }
+
+    abstract NodeAnswer execute(Operation operation, ApplyContext now);
+
+    NodeAnswer configure(Operation.Configure change, ApplyContext now) {
+        try {
+            origin = new Entry.Attach(origin.slot(), spec().with(change), origin.seed());
+        } catch (IllegalArgumentException e) {
+            return new NodeAnswer.Invalid(String.valueOf(e.getMessage()));
+        }
+        followSettings(now);
+        return describe(spec());
+    }
+
+    /// The answer to [Operation.Configure].
+    public static NodeAnswer describe(Spec spec) {
+        Encoder out = new Encoder();
+        spec.encode(out);
+        return new NodeAnswer.Data(out.toBytes());
+    }
+
+    void followSettings(ApplyContext now) {
+    }
+
+    NodeAnswer misfit(Operation operation) {
+        return new NodeAnswer.Invalid(operation.getClass().getSimpleName() + " does not fit '" + spec().name() + "'");
+    }
+
+    /// Ends an entry.
+    void flush() {
+    }
+
+    abstract Image capture();
+
+    /// Captures what a dump holds of it, in the records of an [ExportWriter].
+    Image export(long timeMicros) {
+        return Image.of(List.of());
+    }
+
+    abstract void load(Supplier<byte[]> records);
+
+    /// What its contents take of the node.
+    public abstract long storedBytes();
+
+    abstract void destroy();
+}

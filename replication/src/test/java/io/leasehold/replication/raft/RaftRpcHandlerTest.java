@@ -1,0 +1,390 @@
+package io.leasehold.replication.raft;
+
+import static io.leasehold.replication.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.state.Entry;
+import io.leasehold.replication.state.Payers;
+import io.leasehold.replication.state.Tables;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.testkit.Await;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A real replica on node 0, whose leaders the test plays. The thread that writes its log waits until the test lets it go.
+@Timeout(120)
+final class RaftRpcHandlerTest {
+    private static final String LOG_THREAD = "SegmentedRaftLogWorker.runWorker";
+    private static final int GROUP = 1;
+    private static final List<Layout.Member> FOUNDERS =
+            IntStream.range(0, 3).mapToObj(node -> new Layout.Member(node, 0, "", 0, false)).toList();
+    /// A response that is wrongly early comes within milliseconds.
+    private static final Duration EARLY = Duration.ofMillis(300);
+
+    @TempDir
+    Path root;
+    private final Leasehold client = Leasehold.embedded();
+    private final CountDownLatch disk = new CountDownLatch(1);
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final AtomicInteger claims = new AtomicInteger();
+    private final AtomicInteger probes = new AtomicInteger();
+    private volatile boolean isLeaderThere;
+    private volatile NodeAnswer verdict = new NodeAnswer.Unsure();
+    private DataDirectory data;
+    private Groups groups;
+
+    @BeforeEach
+    void start() {
+        CodeInjectionForTesting.put(LOG_THREAD, (_, _, _) -> Uninterruptibles.awaitUninterruptibly(disk, LONG));
+        Random random = new Random(1);
+        data = DataDirectory.open(root, 0, random);
+        data.update(identity -> identity.asFounder(List.of(0, 1, 2)));
+        startGroups(random);
+        groups.ensure(GROUP, FOUNDERS);
+    }
+
+    private void startGroups(Random random) {
+        groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), this::playPeer, System::nanoTime),
+                new GroupContext(new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, random, _ -> { }),
+                        ObjectHost.load(System::nanoTime),
+                        System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random, _ -> 0,
+                        new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> false,
+                        () -> NodeHealth.WELL, new Activity(System::nanoTime), failure::complete));
+        groups.start();
+    }
+
+    /// Nobody votes.
+    private byte[] playPeer(int node, byte[] request, Duration timeout) {
+        Request.Body body = Request.decode(request).body();
+        if (body instanceof Request.Raft raft && raft.method() == Transport.VACANCY) {
+            claims.incrementAndGet();
+            return new Response(0, verdict).encode();
+        }
+        if (body instanceof Request.Describe && isLeaderThere) {
+            probes.incrementAndGet();
+            return new Response(0, new NodeAnswer.Status(0, 0, Layout.UNFOUNDED, List.of())).encode();
+        }
+        throw NodeUnavailableException.of("node " + node + " does not respond within " + timeout, null);
+    }
+
+    @AfterEach
+    void stop() {
+        disk.countDown();
+        CodeInjectionForTesting.remove(LOG_THREAD);
+        groups.close();
+        data.close();
+        client.close();
+        assertThat(failure).isNotDone();
+    }
+
+    @Test
+    void aLogsEvictionEndsWithoutTheLockThatClosingHolds() throws IOException {
+        RaftLog log = groups.proposer(GROUP).replica().getServer().join().getDivision(Names.group(GROUP)).getRaftLog();
+        List<Thread> evicting = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("n0-0@" + Names.group(GROUP) + "-cacheEviction")).toList();
+
+        LogEviction.end(log);
+
+        assertThat(evicting).anyMatch(thread -> !thread.isAlive());
+    }
+
+    private static RaftRpcRequestProto from(int node) {
+        return RaftRpcRequestProto.newBuilder().setRequestorId(Names.peer(node, 0).toByteString())
+                .setReplyId(Names.peer(0, 0).toByteString())
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(Names.group(GROUP).toByteString())).build();
+    }
+
+    private CompletableFuture<byte[]> send(int method, MessageLite message) {
+        return send(method, message.toByteArray());
+    }
+
+    private CompletableFuture<byte[]> send(int method, byte[] message) {
+        try {
+            return groups.receive(GROUP, new Request.Raft(method, message));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// The node with the number of `term` sends entries from index 0 on, and commits none.
+    private CompletableFuture<byte[]> append(int term, String... entries) {
+        return append(term, -1, Stream.of(entries).map(ByteString::copyFromUtf8).toList());
+    }
+
+    private CompletableFuture<byte[]> append(int term, long committed, List<ByteString> entries) {
+        AppendEntriesRequestProto.Builder request =
+                AppendEntriesRequestProto.newBuilder().setServerRequest(from(term)).setLeaderTerm(term).setLeaderCommit(committed);
+        for (int index = 0; index < entries.size(); index++) {
+            request.addEntries(LogEntryProto.newBuilder().setTerm(term).setIndex(index).setStateMachineLogEntry(StateMachineLogEntryProto
+                    .newBuilder().setClientId(ByteString.copyFrom(new byte[16])).setLogData(entries.get(index))));
+        }
+        return send(Transport.APPEND, request.build());
+    }
+
+    private static void assertAcknowledged(CompletableFuture<byte[]> response) throws IOException {
+        assertThat(AppendEntriesReplyProto.parseFrom(response.join()).getResult()).isEqualTo(AppendEntriesReplyProto.AppendResult.SUCCESS);
+    }
+
+    private Path file(String name) {
+        return GroupFiles.of(root, GROUP).resolve(name);
+    }
+
+    private String log() throws IOException {
+        return Files.readString(file("current/log_inprogress_0"), StandardCharsets.ISO_8859_1);
+    }
+
+    private void checkAtNextStart() {
+        groups.close();
+        data.close();
+        data = DataDirectory.open(root, 0, new Random(1));
+    }
+
+    /// A deposed leader may still have a retry in its backlog when it applies its successor's entry for that command.
+    @Test
+    void whatALaterLeaderCommittedAnswersNoRetryOfAnEarlierTerm() throws IOException {
+        Command command = new Command(new UUID(1, 1), 1, 0, 0, new Operation.Drop());
+        Entry entry = new Entry(2, 1, 0, List.of(new Entry.Run(command)));
+        disk.countDown();
+        assertAcknowledged(append(2, 0, List.of(ByteString.copyFrom(entry.encode()))));
+        Replica replica = groups.proposer(GROUP).replica();
+        Await.until(LONG, "the replica has the answer", () -> replica.answerTo(command, 2) != null);
+
+        assertThat(replica.answerTo(command, 1)).isNull();
+    }
+
+    @Test
+    void aRepeatedAppendIsNotAcknowledgedBeforeItsSync() throws IOException {
+        CompletableFuture<byte[]> first = append(1, "first");
+        CompletableFuture<byte[]> repeated = append(1, "first");
+        assertThat(repeated.copy()).failsWithin(EARLY);
+        disk.countDown();
+        assertAcknowledged(first);
+        assertAcknowledged(repeated);
+    }
+
+    @Test
+    void aNewLeadersAppendAtTheSameIndexIsStored_notTakenForARepetition() throws IOException {
+        CompletableFuture<byte[]> _ = append(1, "old", "older");
+        CompletableFuture<byte[]> later = CompletableFuture.supplyAsync(() -> append(2, "new").join(), Thread::startVirtualThread);
+        assertThat(later.copy()).failsWithin(EARLY);
+        disk.countDown();
+        assertAcknowledged(later);
+        assertThat(log()).contains("new").doesNotContain("old");
+        // The log has rightly become shorter.
+        checkAtNextStart();
+    }
+
+    @Test
+    void anEntryThatWasAcknowledgedAndNeverAppliedIsMissed() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "first", "second"));
+        groups.close();
+        Files.writeString(file("current/log_inprogress_0"), log().substring(0, log().indexOf("second")), StandardCharsets.ISO_8859_1);
+        assertThatThrownBy(this::checkAtNextStart).hasMessageContaining("log_inprogress_0 is damaged");
+    }
+
+    @Test
+    void aVoteThatWasGrantedIsMissed() throws IOException {
+        disk.countDown();
+        String before = Files.readString(file("current/raft-meta"));
+        assertThat(RequestVoteReplyProto.parseFrom(send(Transport.VOTE, RequestVoteRequestProto.newBuilder().setServerRequest(from(2))
+                .setCandidateTerm(7).build()).join()).getServerReply().getSuccess()).isTrue();
+        groups.close();
+        Files.writeString(file("current/raft-meta"), before);
+        assertThatThrownBy(this::checkAtNextStart).hasMessageContainingAll("raft-meta is stale", "term 7 and voted for n2");
+    }
+
+    private long term() {
+        return groups.progress().getFirst().term();
+    }
+
+    /// The appends keep the election timeout from passing.
+    private void suspectLeaderUntil(String what, BooleanSupplier condition) {
+        disk.countDown();
+        Await.until(LONG, what, () -> {
+            append(1, "entry").join();
+            groups.suspect(1);
+            return condition.getAsBoolean();
+        });
+    }
+
+    /// A replica asks again only when it has acted on the last response.
+    @Test
+    void aFollowerSucceedsALeaderThatHasHungUp_onlyIfThatIsGoneAndAMajorityAgrees() {
+        isLeaderThere = true;
+        suspectLeaderUntil("it has found the leader", () -> probes.get() > 1);
+        assertThat(claims).hasValue(0);
+
+        isLeaderThere = false;
+        for (NodeAnswer refusal : List.of(new NodeAnswer.Invalid("as 0.2.0 does"), new NodeAnswer.Data(new byte[] {0}))) {
+            verdict = refusal;
+            claims.set(0);
+            suspectLeaderUntil("it has asked node 2", () -> claims.get() > 1);
+            assertThat(term()).isOne();
+        }
+
+        verdict = new NodeAnswer.Data(new byte[] {1});
+        suspectLeaderUntil("it has called an election", () -> term() > 1);
+    }
+
+    private boolean yieldsToNode2(long lastIndex) {
+        return send(Transport.VACANCY, new Encoder().i32(2).i64(1).i64(lastIndex).toBytes()).join()[0] == 1;
+    }
+
+    @Test
+    void theFirstFollowerLeavesAVacancyOnlyToALongerLog() {
+        suspectLeaderUntil("it yields", () -> yieldsToNode2(1));
+
+        assertThat(yieldsToNode2(0)).isFalse();
+        isLeaderThere = true;
+        assertThat(yieldsToNode2(1)).isFalse();
+    }
+
+    private boolean confirms(int group, long term, long index) {
+        Encoder message = new Encoder().list(List.of(new Heartbeats.Beat(group, term, index)), (out, beat) -> beat.encode(out));
+        return send(Transport.HEARTBEATS, message.bool(false).toBytes()).join()[Integer.BYTES] == 1;
+    }
+
+    @Test
+    void aFollowerConfirmsASharedHeartbeatOnlyIfItHasNothingToLearn() {
+        disk.countDown();
+        assertThat(confirms(GROUP, 0, -1)).as("it has no leader").isFalse();
+
+        Await.until(LONG, "it confirms", () -> append(1, "entry").thenApply(_ -> confirms(GROUP, 1, -1)).join());
+
+        assertThat(List.of(confirms(GROUP, 0, -1), confirms(GROUP, 2, -1), confirms(GROUP, 1, 0), confirms(2, 1, -1))).containsOnly(false);
+        groups.mute(GROUP, true);
+        assertThat(confirms(GROUP, 1, -1)).isFalse();
+    }
+
+    private void sendPiece(String attempt, boolean isLast) {
+        CompletableFuture<byte[]> _ = send(Transport.SNAPSHOT, piece(attempt, isLast).build());
+    }
+
+    private static InstallSnapshotRequestProto.Builder piece(String attempt, boolean isLast) {
+        return InstallSnapshotRequestProto.newBuilder().setServerRequest(from(1))
+                .setLeaderTerm(1).setSnapshotChunk(InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder().setRequestId(attempt)
+                        .setTermIndex(TermIndex.valueOf(1, 9).toProto()).setDone(isLast)
+                        .addFileChunks(FileChunkProto.newBuilder().setFilename("sm/snapshot.1_9").setDone(isLast)
+                                .setData(ByteString.copyFromUtf8("rotten")).setFileDigest(ByteString.copyFrom(new byte[16]))));
+    }
+
+    @Test
+    void aTransferThatFailsOrIsGivenUpLeavesNothing() throws IOException {
+        disk.countDown();
+        sendPiece("a", false);
+        sendPiece("b", false);
+        assertThat(file("tmp").toFile().list()).containsExactly("snapshot-b");
+        assertThatThrownBy(() -> sendPiece("c", true)).hasMessageContaining("MD5 mismatch");
+        assertThat(file("tmp")).doesNotExist();
+        sendPiece("d", false);
+        assertAcknowledged(append(1, "entry"));
+        assertThat(file("tmp")).doesNotExist();
+    }
+
+    @Test
+    void aReplicaWithALogIsNotRestartedUnderATransfer_whileItShowsNoMembers() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "entry"));
+        checkAtNextStart();
+        startGroups(new Random(2));
+        sendPiece("a", false);
+        assertThat(groups.progress().getFirst().voters()).isEmpty();
+
+        groups.ensure(GROUP, FOUNDERS);
+
+        assertThat(file("tmp").toFile().list()).containsExactly("snapshot-a");
+    }
+
+    @Test
+    void aReplicaThatWasDeletedTakesNothingOfTheTimeWhenItWasAMember() {
+        disk.countDown();
+        groups.forget(GROUP);
+        groups.ensure(GROUP, FOUNDERS);
+
+        assertThat(groups.progress().getFirst().voters()).isEmpty();
+        assertThatThrownBy(() -> append(1, "of a deposed leader").join()).hasMessageContaining("admitted again");
+        assertThatThrownBy(() -> offerSnapshot(5, FOUNDERS)).hasMessageContaining("admitted again");
+        assertThatThrownBy(() -> offerSnapshot(10, FOUNDERS.subList(1, 3))).hasMessageContaining("admitted again");
+        offerSnapshot(9, FOUNDERS.subList(1, 3));
+        assertThatThrownBy(() -> send(Transport.VOTE, RequestVoteRequestProto.newBuilder().setServerRequest(from(2)).build()).join())
+                .hasMessageContaining("admitted again");
+        checkAtNextStart();
+        assertThat(data.identity().forgotten()).containsExactly(GROUP);
+    }
+
+    /// Sends the first piece of a snapshot of entry 9.
+    private void offerSnapshot(long membersIndex, List<Layout.Member> members) {
+        RaftConfigurationProto.Builder peers = RaftConfigurationProto.newBuilder();
+        Names.peers(members).forEach(peer -> peers.addPeers(peer.getRaftPeerProto()));
+        send(Transport.SNAPSHOT, piece("a", false).setLastRaftConfigurationLogEntryProto(
+                LogEntryProto.newBuilder().setIndex(membersIndex).setConfigurationEntry(peers)).build()).join();
+    }
+
+    @Test
+    void aScrubReportsAMissingSegment_andOneThatCannotBeOpened() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "entry"));
+        groups.syncWatermarks(true, Runnable::run, Runnable::run);
+        Path segment = file("current/log_inprogress_0");
+        Files.delete(segment);
+        Files.createSymbolicLink(segment, file("nowhere"));
+
+        groups.scrub();
+        assertThat(groups.vitals().getFirst().damage()).singleElement().asString().contains(segment.toString());
+
+        Files.delete(segment);
+        groups.scrub();
+        assertThat(groups.vitals().getFirst().damage()).singleElement().asString().contains("is missing");
+    }
+}

@@ -1,0 +1,125 @@
+package io.leasehold.structures.internal.admin.rebalance;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.client.cluster.Survey;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.GroupRequirements;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/// Plans the moves that even out a cluster as it is now.
+///
+/// @param leaders the members to which a group can be handed
+/// @param remarks a sentence for each member and group that is treated apart
+public record MovePlan(List<Operation.Move> moves, Set<Integer> leaders, List<String> remarks) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /// Asks the cluster, and changes nothing.
+    ///
+    /// @param drained the members that are to keep nothing
+    /// @throws IllegalStateException if a member may be of 0.2.0, or the cluster cannot do without those that are drained
+    public static MovePlan of(ClusterClient client, Set<Integer> drained) {
+        List<GroupRequirements> demands = demands(client);
+        Survey survey = Survey.of(client.peers());
+        drained.forEach(node -> requireMajorities(survey, demands, node));
+        List<String> remarks = new ArrayList<>();
+        Map<Integer, NodeAnswer.Support> well = new TreeMap<>();
+        for (Layout.Member member : survey.layout().members()) {
+            int node = member.node();
+            if (!member.isLeaving() && !drained.contains(node)) {
+                Optional<String> obstacle = obstacle(client.peers(), survey, member);
+                Optional<NodeAnswer.Support> support = obstacle.isEmpty() ? client.peers().support(node, TIMEOUT) : Optional.empty();
+                support.ifPresentOrElse(said -> well.put(node, said),
+                        () -> remarks.add("node " + node + " is left out: " + obstacle.orElse("it does not respond")));
+            }
+        }
+        List<Balance.Group> groups = new ArrayList<>();
+        for (GroupRequirements demand : demands) {
+            survey.layout().group(demand.group()).ifPresent(group -> {
+                groups.add(weigh(group, demand, survey, well, drained));
+                if (demand.isPinned()) {
+                    remarks.add("group " + group.id() + " was put on its nodes by replicasOn, and "
+                            + (Collections.disjoint(group.nodes(), drained) ? "stays" : "leaves only the one that is drained"));
+                }
+            });
+        }
+        Balance balance = new Balance(groups,
+                Maps.transformValues(Maps.filterKeys(survey.statuses(), well::containsKey), NodeAnswer.Status::roomBytes));
+        drained.forEach(balance::vacate);
+        return new MovePlan(balance.moves(), Set.copyOf(well.keySet()), List.copyOf(remarks));
+    }
+
+    private static List<GroupRequirements> demands(ClusterClient client) {
+        RetryDeadline deadline = client.begin("planning the moves");
+        // The request does not go through the log. This entry does, so the leader has all structures that exist now.
+        client.onCatalogue(new Operation.Find(""), deadline);
+        NodeAnswer answer = client.ask(Place.CATALOGUE.group(), new Request.Demands(), deadline).response().answer();
+        if (answer instanceof NodeAnswer.Invalid(String detail)) {
+            throw new IllegalStateException("groups move only once all members run a later release than 0.2.0, although `members remove`"
+                    + " works before that. The catalogue's leader says: " + detail);
+        }
+        return Decoder.read(ClusterClient.expect(answer, NodeAnswer.Data.class, deadline).bytes(),
+                in -> in.list(GroupRequirements::decode));
+    }
+
+    private static List<Integer> othersThan(int node, Survey survey) {
+        return survey.layout().members().stream().filter(member -> member.isActive() && member.node() != node).map(Layout.Member::node)
+                .toList();
+    }
+
+    /// The catalogue would stand still until the missing members are back, and nothing could take the removal back.
+    ///
+    /// @throws IllegalStateException if there are other active members, and no majority of them responds
+    public static void requireMajorityWithout(int node, Survey survey) {
+        List<Integer> others = othersThan(node, survey);
+        Preconditions.checkState(others.isEmpty() || survey.mostRespond(others), "without node %s, no majority of the members %s would"
+                + " respond; start those that are down, or remove them first", node, others);
+    }
+
+    private static void requireMajorities(Survey survey, List<GroupRequirements> demands, int node) {
+        Preconditions.checkArgument(survey.layout().member(node).isPresent(), "node %s is no member of the cluster", node);
+        Preconditions.checkState(!othersThan(node, survey).isEmpty(), "node %s is the last active member", node);
+        requireMajorityWithout(node, survey);
+        for (GroupRequirements demand : demands) {
+            List<Integer> holders = survey.layout().holders(demand.group());
+            List<Integer> voters = survey.foremost(demand.group()).map(NodeAnswer.Progress::voters).orElse(holders);
+            Preconditions.checkState(!holders.contains(node) || survey.mostRespond(voters), "group %s cannot leave node %s, because no"
+                    + " majority of its nodes %s responds; start them, or destroy its structures", demand.group(), node, voters);
+        }
+    }
+
+    private static Optional<String> obstacle(Peers peers, Survey survey, Layout.Member member) {
+        if (!member.isActive()) {
+            return Optional.of("it has not joined yet");
+        }
+        return survey.responds(member.node())
+                ? HealthProbe.of(peers, member.node(), TIMEOUT).flatMap(health -> health.troubles().stream().findFirst())
+                : Optional.of("it does not respond");
+    }
+
+    /// A group that is short of a working replica takes no further risk.
+    private static Balance.Group weigh(Layout.Group group, GroupRequirements demand, Survey survey, Map<Integer, NodeAnswer.Support> well,
+            Set<Integer> drained) {
+        Set<Integer> able = Set.copyOf(Maps.filterValues(well,
+                support -> support.types().containsAll(demand.types()) && !support.suspendedGroups().contains(group.id())).keySet());
+        return new Balance.Group(group.id(), group.nodes(), survey.foremost(group.id()).map(NodeAnswer.Progress::storedBytes).orElse(0L),
+                able, demand.isPinned() || !Sets.union(able, drained).containsAll(group.nodes()));
+    }
+}

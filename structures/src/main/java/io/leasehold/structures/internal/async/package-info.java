@@ -1,2 +1,0 @@
-/// The threads and futures of asynchronous operations.
-package io.leasehold.structures.internal.async;

@@ -1,2 +1,0 @@
-/// Replicated memory, on which a replicated counter is built too.
-package io.leasehold.structures.internal.bytes;

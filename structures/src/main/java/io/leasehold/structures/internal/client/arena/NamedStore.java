@@ -1,0 +1,280 @@
+package io.leasehold.structures.internal.client.arena;
+
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps an arena in named memory: a [header][Ownership] under the arena's name, and *parts* with random ids under names of their nodes.
+/// Each region is a part, and so is the [Checkpoint], which lies at the header's node.
+public final class NamedStore implements Store<Store.Leasable> {
+    private static final System.Logger LOG = System.getLogger(NamedStore.class.getName());
+    private static final int RESERVE_BYTES_MIN = 32 << 10;
+
+    private final ArenaSessions nodes;
+    private final String name;
+    private final String prefix;
+    private final RandomGenerator random;
+    private final Ownership ownership;
+    /// The checkpoints that the header may lead to. There are several after a commit in doubt.
+    private final List<Long> checkpoints = new ArrayList<>();
+    private byte[] committed = new byte[0];
+    private @Nullable NamedPart reserve;
+
+    private NamedStore(ArenaSessions nodes, String name, NamedMemory header, RandomGenerator random) {
+        this.nodes = nodes;
+        this.name = name;
+        this.random = random;
+        prefix = prefixOf(name, nodes.retry(nodes::all));
+        if (header.lengthBytes() != Ownership.HEADER_BYTES) {
+            throw new IllegalArgumentException("named memory '" + name + "' is no arena");
+        }
+        ownership = Ownership.take(nodes, header, random.nextLong());
+    }
+
+    /// Becomes the owner of the arena `name`, and creates it if there is none.
+    public static NamedStore open(ArenaSessions nodes, String name, RandomGenerator random) {
+        return new NamedStore(nodes, name, nodes.retry(() -> nodes.all().openOrCreate(name, Ownership.HEADER_BYTES)), random);
+    }
+
+    /// A cluster and each of its nodes have separate namespaces, so both may have an arena of one name.
+    private static String prefixOf(String arena, Session session) {
+        return arena + (session.isOfCluster() ? "/cluster-part-" : "/part-");
+    }
+
+    static boolean isPart(String memory, String arena, Session session) {
+        return memory.startsWith(prefixOf(arena, session)) && ReservedNames.arenaOf(memory).equals(Optional.of(arena));
+    }
+
+    /// The parts of `arena` at one of the nodes of `all`.
+    static Stream<String> partsAt(Session node, String arena, Session all) {
+        return node.names().stream().map(NameEntry::name).filter(part -> isPart(part, arena, all));
+    }
+
+    /// Frees an arena that nobody has open, even if it is damaged or has lost parts.
+    public static void destroy(ArenaSessions nodes, String name, RandomGenerator random) {
+        NamedStore store = new NamedStore(nodes, name, nodes.retry(() -> nodes.all().open(name)), random);
+        try (store) {
+            store.freePartsExcept(Set.of());
+            nodes.retry(store.ownership::verify);
+            nodes.all().freeNamed(name);
+        } catch (LeaseException e) {
+            throw e.afterPartialEffect();
+        }
+    }
+
+    @Override
+    public Checkpoint load() {
+        long id = nodes.retry(ownership::verify);
+        Checkpoint state = Checkpoint.EMPTY;
+        Set<String> kept = new HashSet<>();
+        if (id != 0) {
+            NamedPart part = find(ownership.node(), id);
+            committed = nodes.retry(part::readAll);
+            state = Checkpoint.decode(committed);
+            checkpoints.add(id);
+            kept.add(partName(id));
+            state.parts().forEach(region -> kept.add(partName(region.id())));
+        }
+        freePartsExcept(kept);
+        keepReserve();
+        return state;
+    }
+
+    /// Reclaims what an earlier owner allocated and did not commit, or failed to free.
+    private void freePartsExcept(Set<String> kept) {
+        Session all = nodes.retry(nodes::all);
+        for (int node : all.nodes()) {
+            try {
+                List<String> garbage = partsAt(nodes.at(node), name, all).filter(part -> !kept.contains(part)).toList();
+                if (!garbage.isEmpty()) {
+                    // This comes after the listing, so the list has no part of a later owner.
+                    nodes.retry(ownership::verify);
+                    garbage.forEach(part -> free(node, part));
+                }
+            } catch (NodeUnavailableException | UnsupportedOperationException e) {
+                LOG.log(System.Logger.Level.WARNING, "node {0} may keep unused parts of arena ''{1}'': {2}", node, name, e.getMessage());
+            }
+        }
+    }
+
+    private void free(int node, String part) {
+        try {
+            nodes.at(node).freeNamed(part);
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "'" + part + "' is left to the next opener", e);
+        }
+    }
+
+    private String partName(long id) {
+        return prefix + HexFormat.of().toHexDigits(id);
+    }
+
+    @Override
+    public Leasable open(Checkpoint.Part part) {
+        return find(part.node(), part.id());
+    }
+
+    private NamedPart find(int node, long id) {
+        try {
+            return new NamedPart(id, nodes.retry(() -> nodes.at(node).open(partName(id))));
+        } catch (NoSuchNameException e) {
+            throw lose(node, e);
+        }
+    }
+
+    private LeaseException lose(int node, NoSuchNameException cause) {
+        return nodes.lose(() -> NoSuchNameException.of("arena '" + name + "' has lost its memory at node " + node
+                + ", which has restarted or freed it; destroy the arena to use its name again", cause));
+    }
+
+    @Override
+    public Leasable create() {
+        return nodes.anywhere(node -> create(node, Pages.REGION_BYTES));
+    }
+
+    private NamedPart create(int node, long bytes) {
+        // The header's 0 stands for no checkpoint.
+        long id = random.nextLong() | 1;
+        return new NamedPart(id, nodes.at(node).openOrCreate(partName(id), bytes));
+    }
+
+    @Override
+    public Transfers<Leasable> transfers() {
+        return new LeasedTransfers();
+    }
+
+    @Override
+    public boolean outlivesHandle() {
+        return true;
+    }
+
+    @Override
+    public void commit(Supplier<Checkpoint> state) {
+        byte[] bytes = state.get().encode();
+        if (Arrays.equals(bytes, committed)) {
+            nodes.retry(ownership::verify);
+            return;
+        }
+        NamedPart part = nodes.retry(() -> createCheckpoint(bytes.length));
+        List<Long> obsolete = List.copyOf(checkpoints);
+        checkpoints.add(part.id);
+        committed = new byte[0];
+        nodes.commit(() -> {
+            try (Lease lease = part.acquire().lease()) {
+                lease.write(0, bytes);
+            }
+        }, () -> ownership.commit(part.id));
+        committed = bytes;
+        checkpoints.removeAll(obsolete);
+        obsolete.forEach(id -> free(ownership.node(), partName(id)));
+    }
+
+    private NamedPart createCheckpoint(int bytes) {
+        try {
+            return create(ownership.node(), bytes);
+        } catch (CapacityException _) {
+            freeReserve();
+            return create(ownership.node(), bytes);
+        }
+    }
+
+    @Override
+    public void keepReserve() {
+        long wantedBytes = RESERVE_BYTES_MIN + (long) committed.length;
+        if (reserve == null || reserve.memory.lengthBytes() < wantedBytes) {
+            try {
+                NamedPart larger = create(ownership.node(), 2 * wantedBytes);
+                freeReserve();
+                reserve = larger;
+            } catch (LeaseException e) {
+                LOG.log(System.Logger.Level.DEBUG, "arena '" + name + "' has no reserve for its next checkpoint", e);
+            }
+        }
+    }
+
+    private void freeReserve() {
+        if (reserve != null) {
+            reserve.free();
+            reserve = null;
+        }
+    }
+
+    @Override
+    public void close() {
+        try (ownership) {
+            freeReserve();
+        }
+    }
+
+    private final class NamedPart implements Leasable {
+        private final long id;
+        private final NamedMemory memory;
+
+        NamedPart(long id, NamedMemory memory) {
+            this.id = id;
+            this.memory = memory;
+        }
+
+        @Override
+        public int node() {
+            return memory.address().node();
+        }
+
+        @Override
+        public long id() {
+            return id;
+        }
+
+        /// The ownership is confirmed after the grant. A later owner can therefore touch the part only after this lease has ended.
+        @Override
+        public Grant acquire() {
+            Session at = nodes.at(node());
+            Lease lease;
+            try {
+                lease = at.acquireWrite(memory, ArenaSessions.term(at));
+            } catch (LeaseException e) {
+                // A later owner may hold the part or have freed it, and the caller should learn of that owner.
+                ownership.verify();
+                throw e instanceof NoSuchNameException gone ? lose(node(), gone) : e;
+            }
+            try {
+                ownership.verify();
+            } catch (RuntimeException e) {
+                lease.relinquishNow();
+                throw e;
+            }
+            return new Grant(at, lease);
+        }
+
+        byte[] readAll() {
+            try (Lease lease = acquire().lease()) {
+                byte[] bytes = new byte[Math.toIntExact(memory.lengthBytes())];
+                lease.read(0, MemorySegment.ofArray(bytes));
+                return bytes;
+            }
+        }
+
+        @Override
+        public void free() {
+            NamedStore.this.free(node(), memory.name());
+        }
+    }
+}

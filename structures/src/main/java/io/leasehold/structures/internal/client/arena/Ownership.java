@@ -1,0 +1,191 @@
+package io.leasehold.structures.internal.client.arena;
+
+import com.google.common.collect.Comparators;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.async.HoldTimer;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the hold of one opener on the header of a named arena. Thread-safe.
+///
+/// ```
+/// header = "LHARENA1":8 | owner's token:8 | checkpoint's id:8      (big-endian)
+/// ```
+///
+/// An opener writes its token under an exclusive lease. It then holds shared leases that overlap in time, which keep other openers
+/// out for longer than one lease may live. After a gap it is still the owner if its token is still there.
+final class Ownership implements AutoCloseable {
+    static final int HEADER_BYTES = 24;
+    private static final System.Logger LOG = System.getLogger(Ownership.class.getName());
+    private static final long MAGIC = 0x4c48_4152_454e_4131L;
+    private static final int TOKEN = 8;
+    private static final int CHECKPOINT = 16;
+    private static final int RENEWALS_PER_TERM = 3;
+    /// Until a renewal succeeds, another opener may take over while this one serves its cache.
+    private static final Duration RENEWAL_RETRY_PAUSE = Duration.ofMillis(100);
+    private static final Threads.Starter WORKER = Threads.upkeep("leasehold-arena-owner");
+
+    private final ArenaSessions nodes;
+    private final NamedMemory header;
+    private final long token;
+    private volatile boolean isClosed;
+    // Guarded by this. The token was in the header after this lease had been granted.
+    private @Nullable Lease held;
+
+    private Ownership(ArenaSessions nodes, NamedMemory header, long token) {
+        this.nodes = nodes;
+        this.header = header;
+        this.token = token;
+    }
+
+    /// Becomes the owner as soon as there is no other.
+    ///
+    /// @throws LeaseConflictException if another opener holds the arena until the timeout
+    /// @throws IllegalArgumentException if the memory is no arena
+    static Ownership take(ArenaSessions nodes, NamedMemory header, long token) {
+        Ownership ownership = new Ownership(nodes, header, token);
+        try {
+            Duration term = nodes.retry(() -> {
+                Duration granted = ownership.writeToken();
+                ownership.renew();
+                return granted;
+            });
+            Duration period = term.dividedBy(RENEWALS_PER_TERM);
+            ownership.renewAfter(period, period);
+            return ownership;
+        } catch (LeaseConflictException e) {
+            throw LeaseConflictException.of("arena '" + header.name() + "' is open elsewhere; it has one opener at a time", e);
+        }
+    }
+
+    private Duration writeToken() {
+        try (Lease lease = acquire(LeaseMode.EXCLUSIVE)) {
+            ByteBuffer found = read(lease);
+            if (found.getLong(0) != MAGIC && !found.equals(ByteBuffer.allocate(HEADER_BYTES))) {
+                throw new IllegalArgumentException("named memory '" + header.name() + "' is no arena, or has a newer format");
+            }
+            writeWord(lease, 0, MAGIC);
+            writeWord(lease, TOKEN, token);
+            return ArenaSessions.term(nodes.at(node()));
+        }
+    }
+
+    private Lease acquire(LeaseMode mode) {
+        Session at = nodes.at(node());
+        LeaseRequest request = LeaseRequest.of(header.address(), HEADER_BYTES, Set.of(AccessRight.READ, AccessRight.WRITE), mode,
+                ArenaSessions.term(at));
+        try {
+            // An opener that waited in the node's queue would block the owner's next lease, and so oust a live owner.
+            return at.acquire(header, request.withPatience(Duration.ZERO));
+        } catch (NoSuchNameException e) {
+            throw nodes.lose(() -> NoSuchNameException.of("arena '" + header.name() + "' was destroyed, or node " + node()
+                    + " has restarted", e));
+        }
+    }
+
+    private static ByteBuffer read(Lease lease) {
+        byte[] bytes = new byte[HEADER_BYTES];
+        lease.read(0, MemorySegment.ofArray(bytes));
+        return ByteBuffer.wrap(bytes);
+    }
+
+    private static void writeWord(Lease lease, int offset, long word) {
+        lease.write(offset, ByteBuffer.allocate(Long.BYTES).putLong(word).array());
+    }
+
+    int node() {
+        return header.address().node();
+    }
+
+    /// Confirms the ownership at the node, which may have ended a lease that still seems live here. Returns the checkpoint's id, or 0.
+    long verify() {
+        return withLease(lease -> requireToken(lease).getLong(CHECKPOINT));
+    }
+
+    /// Makes `checkpoint` the state that the next opener finds, by one aligned word that cannot tear.
+    void commit(long checkpoint) {
+        long _ = withLease(lease -> {
+            writeWord(lease, CHECKPOINT, checkpoint);
+            return checkpoint;
+        });
+    }
+
+    private long withLease(ToLongFunction<Lease> step) {
+        return Threads.offCarrier(WORKER, () -> {
+            synchronized (this) {
+                return step.applyAsLong(held != null && held.isLive() ? held : renew());
+            }
+        });
+    }
+
+    private synchronized Lease renew() {
+        if (isClosed) {
+            throw new IllegalStateException("the arena is closed");
+        }
+        Lease next = acquire(LeaseMode.SHARED);
+        try {
+            requireToken(next);
+        } catch (RuntimeException e) {
+            next.relinquishNow();
+            throw e;
+        }
+        if (held != null) {
+            held.relinquishNow();
+        }
+        held = next;
+        return next;
+    }
+
+    private ByteBuffer requireToken(Lease lease) {
+        ByteBuffer found = read(lease);
+        if (found.getLong(TOKEN) != token) {
+            if (held == null) {
+                throw LeaseConflictException.of("another opener wrote its token at the same time", null);
+            }
+            throw nodes.lose(() -> LeaseExpiredException.of("another opener took arena '" + header.name()
+                    + "' over while this one had no lease; changes since the last flush may be lost", null));
+        }
+        return found;
+    }
+
+    private void renewAfter(Duration pause, Duration period) {
+        Future<?> _ = HoldTimer.after(pause.toNanos(), () -> WORKER.start(() -> keep(period)));
+    }
+
+    private void keep(Duration period) {
+        try {
+            if (!isClosed && !nodes.isLost()) {
+                renew();
+                renewAfter(period, period);
+            }
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "cannot renew the lease on arena '" + header.name() + "'", e);
+            renewAfter(Comparators.min(period, RENEWAL_RETRY_PAUSE), period);
+        } catch (IllegalStateException _) {
+            // The program has closed the arena or the session.
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        if (held != null) {
+            held.close();
+        }
+    }
+}

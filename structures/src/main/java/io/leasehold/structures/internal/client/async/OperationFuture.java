@@ -1,0 +1,123 @@
+package io.leasehold.structures.internal.client.async;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Delivers the result of an asynchronous operation, which a caller cannot cancel once it may have taken effect. Thread-safe.
+///
+/// A worker runs the operation in attempts. Between attempts, a caller that completes the future withdraws the operation. During an
+/// attempt, the [Kind] says whether the caller's outcome is deferred: it then applies only if the attempt had no effect.
+final class OperationFuture<T extends @Nullable Object> extends CompletableFuture<T> {
+    /// How long [#cancel] waits for an attempt, which normally takes a round trip or two.
+    private static final Duration CANCEL_WAIT = Duration.ofSeconds(1);
+
+    /// What an attempt does to the structure.
+    enum Kind {
+        /// It changes nothing, so nothing is deferred.
+        READ,
+        /// It writes. Cancellation is deferred; a timeout, which makes no claim about the effect, is not.
+        WRITE,
+        /// It takes elements, which only this future can deliver, so every outcome is deferred.
+        TAKE
+    }
+
+    private final Kind kind;
+    private final boolean polls;
+    /// Guards the fields below. It is never held during completion, which runs the callers' callbacks.
+    private final Object lock = new Object();
+    private @Nullable Thread worker;
+    /// Applies the first outcome that a caller asked for.
+    private @Nullable BooleanSupplier withdrawal;
+
+    /// @param polls whether an attempt may end without effect and be repeated
+    OperationFuture(Kind kind, boolean polls) {
+        this.kind = kind;
+        this.polls = polls;
+    }
+
+    /// Starts an attempt on the current thread; returns `false` if one is in flight or the operation is over.
+    boolean beginAttempt() {
+        synchronized (lock) {
+            if (worker != null || withdrawal != null || isDone()) {
+                return false;
+            }
+            worker = Thread.currentThread();
+            return true;
+        }
+    }
+
+    /// Ends an attempt that had no effect; returns whether that let a deferred outcome complete the future.
+    boolean endAttempt() {
+        BooleanSupplier deferred;
+        synchronized (lock) {
+            worker = null;
+            deferred = withdrawal;
+        }
+        return deferred != null && deferred.getAsBoolean();
+    }
+
+    /// Completes with the operation's own result.
+    boolean succeed(@Nullable T result) {
+        return super.complete(result);
+    }
+
+    /// Completes with the operation's own failure.
+    void fail(Throwable failure) {
+        super.completeExceptionally(failure);
+    }
+
+    @Override
+    public boolean cancel(boolean mayInterruptIfRunning) {
+        BooleanSupplier cancellation = () -> super.cancel(mayInterruptIfRunning);
+        if (kind == Kind.READ) {
+            return cancellation.getAsBoolean();
+        }
+        // A consumer of an empty queue is in flight most of the time on a slow link, and must be cancellable all the same.
+        if (!withdraw(cancellation) && polls && !isWorker()) {
+            try {
+                Uninterruptibles.getUninterruptibly(this, CANCEL_WAIT);
+            } catch (CancellationException | ExecutionException | TimeoutException _) {
+                // The state of the future tells the outcome.
+            }
+        }
+        return isCancelled();
+    }
+
+    @Override
+    public boolean complete(@Nullable T value) {
+        return kind == Kind.TAKE ? withdraw(() -> super.complete(value)) : super.complete(value);
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        Objects.requireNonNull(failure, "failure");
+        boolean defers = kind == Kind.TAKE || (kind == Kind.WRITE && failure instanceof CancellationException);
+        return defers ? withdraw(() -> super.completeExceptionally(failure)) : super.completeExceptionally(failure);
+    }
+
+    /// Applies or defers `outcome`. It never blocks, because `orTimeout` calls it on a timer thread that the whole JVM shares.
+    private boolean withdraw(BooleanSupplier outcome) {
+        synchronized (lock) {
+            if (withdrawal == null) {
+                withdrawal = outcome;
+            }
+            if (worker != null) {
+                return false;
+            }
+        }
+        return outcome.getAsBoolean();
+    }
+
+    private boolean isWorker() {
+        synchronized (lock) {
+            return Thread.currentThread().equals(worker);
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/// The threads and futures of asynchronous operations.
+package io.leasehold.structures.internal.client.async;

@@ -1,0 +1,13 @@
+package io.leasehold.structures.internal.client.bytes;
+
+import io.leasehold.structures.internal.client.handle.Share;
+
+/// Offers aligned words that clients change atomically: in the memory of a node, or behind a replicated log. Thread-safe.
+public interface Words extends Share.Store {
+    long readWord(long offset);
+
+    /// Returns the word before, as [#compareAndSwap] does.
+    long fetchAndAdd(long offset, long addend);
+
+    long compareAndSwap(long offset, long expected, long desired);
+}

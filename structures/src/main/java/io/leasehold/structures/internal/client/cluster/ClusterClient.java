@@ -1,0 +1,296 @@
+package io.leasehold.structures.internal.client.cluster;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.ObjectOperationException;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Runs operations at the leaders of a durable cluster, each exactly once unless it fails in doubt. Thread-safe.
+public final class ClusterClient {
+    /// A node that takes longer is probably paused or cut off, and another one leads by then. It grows with each timeout.
+    public static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+
+    /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
+    private static final int LANES_MAX = 256;
+    /// A group forgets a lane after twice as long.
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
+    private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(7);
+    private static final long UPGRADE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final Peers peers;
+    private final TimeLimit timeout;
+    private final Pacing pacing;
+    private final RandomGenerator random;
+    private final @Nullable Binding binding;
+    private final Semaphore lanesLeft = new Semaphore(LANES_MAX);
+    private final Deque<Lane> idle = new ConcurrentLinkedDeque<>();
+    private final Map<Integer, Contact> contacts = new ConcurrentHashMap<>();
+    private volatile boolean isClosed;
+    /// Whether the leader has not responded to a watch, nor to anything since.
+    private volatile boolean hasLostWatch;
+
+    /// The node that responded for a group last, and the time of the log that it told.
+    ///
+    /// @param heardNanos when it responded, by the client's clock
+    private record Contact(int leader, long timeMicros, long heardNanos) {
+        static final Contact NONE = new Contact(-1, 0, 0);
+
+        Contact with(int otherLeader) {
+            return new Contact(otherLeader, timeMicros, heardNanos);
+        }
+    }
+
+    private static final class Lane {
+        final UUID id;
+        long sequence;
+
+        Lane(UUID id) {
+            this.id = id;
+        }
+    }
+
+    /// A response, and the node that gave it.
+    public record Reply(int node, Response response) {
+    }
+
+    /// @param random must differ between clients, since it names their lanes
+    public ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random) {
+        this(peers, timeout, pacing, random, null);
+    }
+
+    private ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random, @Nullable Binding binding) {
+        this.peers = peers;
+        this.binding = binding;
+        this.timeout = timeout;
+        this.pacing = pacing;
+        this.random = random;
+    }
+
+    /// A client of the cluster that a program's session leads to.
+    public static ClusterClient of(Session session, TimeLimit timeout, Pacing pacing) {
+        return new ClusterClient(new Peers(Peers.Seeds.of(session), pacing.clock()), timeout, pacing, new SecureRandom());
+    }
+
+    /// A client for the handle of a structure that this one has found. Its requests reach no other structure, and tell their positions.
+    public ClusterClient boundTo(Structure structure) {
+        return new ClusterClient(peers, timeout, pacing, random, new Binding(structure, this));
+    }
+
+    public Peers peers() {
+        return peers;
+    }
+
+    public TimeLimit timeout() {
+        return timeout;
+    }
+
+    public Pacing pacing() {
+        return pacing;
+    }
+
+    public RandomGenerator random() {
+        return random;
+    }
+
+    /// Starts the timeout of an operation.
+    public RetryDeadline begin(String what) {
+        requireOpen();
+        return timeout.start(pacing, what);
+    }
+
+    public void requireOpen() {
+        if (isClosed) {
+            throw new IllegalStateException("the handle of the replicated structure is closed");
+        }
+    }
+
+    /// Runs an operation on the catalogue, and learns the layout from its answer.
+    public NodeAnswer.Listing onCatalogue(Operation.OnCatalogue operation, RetryDeadline deadline) {
+        Layout before = peers.layout();
+        NodeAnswer.Listing listing = run(Place.CATALOGUE, operation, NodeAnswer.Listing.class, deadline);
+        peers.confirm(listing.layout(), before);
+        return listing;
+    }
+
+    /// Runs an operation.
+    ///
+    /// @throws OutcomeUnknownException if no leader has responded in time, and one may have logged it
+    /// @throws NodeUnavailableException if no leader has responded in time, and none has
+    public <A extends NodeAnswer> A run(Place place, Operation operation, Class<A> expected, RetryDeadline deadline) {
+        return expect(runSince(LogPosition.NONE, place, operation, deadline).answer(), expected, deadline);
+    }
+
+    /// As [#run], for an operation that has a meaning only while the group's log has the entry at `since`, such as one with a receipt.
+    ///
+    /// @return any response, of which the caller must [expect][#expect] the right one unless it [is rewound][Response#isRewound()]
+    public Response runSince(LogPosition since, Place place, Operation operation, RetryDeadline deadline) {
+        if (operation.isQuery()) {
+            return askSince(since, place.group(), new Request.Propose(Command.repeatable(place.slot(), operation)), deadline).response();
+        }
+        if (hasLostWatch || isIdle(place.group())) {
+            // A waiter would send its next attempt into the silence, and end in doubt. A query just fails, and the waiter goes on.
+            // Without a recent time of the log, the group could not tell a retry from that of a command which it has forgotten.
+            Operation query = place.group() == Place.CATALOGUE.group() ? new Operation.Find("") : new Operation.Count();
+            Response _ = runSince(LogPosition.NONE, place, query, deadline);
+            hasLostWatch = false;
+        }
+        if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
+            throw deadline.unavailable("it has waited for the handle's other operations", null);
+        }
+        Lane lane = Objects.requireNonNullElseGet(idle.pollFirst(), () -> new Lane(new UUID(random.nextLong(), random.nextLong())));
+        try {
+            return runOnce(lane, since, place, operation, deadline);
+        } finally {
+            idle.addFirst(lane);
+            lanesLeft.release();
+        }
+    }
+
+    private boolean isIdle(int group) {
+        Contact last = contact(group);
+        return last.timeMicros == 0 || pacing.clock().getAsLong() - last.heardNanos > IDLE_NANOS;
+    }
+
+    private Response runOnce(Lane lane, LogPosition since, Place place, Operation operation, RetryDeadline deadline) {
+        lane.sequence++;
+        LeaderSearch search = search(place.group(), true, deadline);
+        while (true) {
+            Command command = new Command(lane.id, lane.sequence, contact(place.group()).timeMicros, place.slot(), operation);
+            Response response = send(place.group(), search, new Request.Propose(command), since).response();
+            NodeAnswer answer = response.answer();
+            // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
+            if (search.isInDoubt() && response.timeMicros() == 0
+                    && (answer instanceof NodeAnswer.Full || answer instanceof NodeAnswer.Failed || answer.equals(Request.NOT_UPGRADED))) {
+                throw search.inDoubt("the leader has refused the retry", null);
+            }
+            if (!(answer instanceof NodeAnswer.Forgotten)) {
+                return response;
+            }
+            if (search.isInDoubt()) {
+                throw search.inDoubt("the group has forgotten this client since", null);
+            }
+        }
+    }
+
+    /// Repeats a request for a while if the leader does not know all members to be of its release. A new cluster takes a moment for that.
+    public Response onceUpgraded(RetryDeadline deadline, Supplier<Response> request) {
+        Response response = request.get();
+        while (response.answer().equals(Request.NOT_UPGRADED)
+                && deadline.elapsedNanos() < Math.min(UPGRADE_WAIT_NANOS, deadline.timeoutNanos() - ATTEMPT_NANOS)) {
+            pacing.pause(UPGRADE_PAUSE_NANOS);
+            response = request.get();
+        }
+        return response;
+    }
+
+    /// Sends a request that changes nothing to the leader of `group`.
+    public Reply ask(int group, Request.Body body, RetryDeadline deadline) {
+        return askSince(LogPosition.NONE, group, body, deadline);
+    }
+
+    /// As [#ask], on the condition of [#runSince].
+    public Reply askSince(LogPosition since, int group, Request.Body body, RetryDeadline deadline) {
+        return send(group, search(group, false, deadline), body, since);
+    }
+
+    /// As [#ask], for a request that changes something and may run twice. It fails as [#run] does.
+    public Reply tell(int group, Request.Body body, RetryDeadline deadline) {
+        return send(group, search(group, true, deadline), body, LogPosition.NONE);
+    }
+
+    private Contact contact(int group) {
+        return contacts.getOrDefault(group, Contact.NONE);
+    }
+
+    private LeaderSearch search(int group, boolean changes, RetryDeadline deadline) {
+        return new LeaderSearch(peers, group, contact(group).leader, changes, binding, deadline);
+    }
+
+    private Reply send(int group, LeaderSearch search, Request.Body body, LogPosition since) {
+        try {
+            Response response = search.send(body, since);
+            // An earlier time is always safe, and a later one may be from before a restore.
+            contacts.put(group, response.timeMicros() == 0 ? contact(group).with(search.node())
+                    : new Contact(search.node(), response.timeMicros(), pacing.clock().getAsLong()));
+            return new Reply(search.node(), response);
+        } catch (LeaseException e) {
+            // Otherwise callers with short timeouts would spend all of them on a silent node, again and again.
+            contacts.put(group, contact(group).with(-1));
+            throw e;
+        }
+    }
+
+    /// Returns the answer as it is expected, or throws the refusal that it is.
+    public static <A extends NodeAnswer> A expect(NodeAnswer answer, Class<A> expected, RetryDeadline deadline) {
+        return switch (answer) {
+            case NodeAnswer.Missing(String detail) -> throw NoSuchNameException.of(deadline.what() + ": " + detail, null);
+            case NodeAnswer.Invalid(String detail) -> throw new IllegalArgumentException(detail);
+            case NodeAnswer.Full _ -> throw CapacityException.of(deadline.what()
+                    + ": replicated structures may fill half of a node's memory,"
+                    + " and a node that holds this one has reached that, or has no room on its Java heap, or the principal is at its"
+                    + " quota; remove data, or start the nodes with more --memory or -Xmx");
+            case NodeAnswer.Failed failed when failed.equals(NodeAnswer.Failed.UNFINISHED) ->
+                throw LeaseConflictException.of(deadline.what() + " had no effect: " + failed.detail() + "; try again", null);
+            case NodeAnswer.Failed(boolean mayHaveChanged, String detail) -> throw new ObjectOperationException(deadline.what(), detail,
+                    mayHaveChanged ? LeaseException.Effect.UNKNOWN : LeaseException.Effect.NONE);
+            default -> expected.cast(answer);
+        };
+    }
+
+    /// Waits at the leader until a queue may have an element, or room. It completes early if that node fails or ceases to lead.
+    public CompletableFuture<?> await(Place place, boolean forRoom) {
+        CompletableFuture<?> over = new CompletableFuture<>();
+        byte[] request = new Request(peers.cluster(), place.group(), new Request.Await(place.slot(), forRoom)).encode();
+        Threads.waiter("leasehold-await").start(() -> {
+            try {
+                int leader = contact(place.group()).leader;
+                NodeAnswer answer;
+                do {
+                    answer = peers.call(leader, request, AWAIT_TIMEOUT).answer();
+                } while (!over.isDone() && answer instanceof NodeAnswer.Value(long isReady) && isReady == 0);
+                over.complete(null);
+            } catch (RuntimeException e) {
+                hasLostWatch = true;
+                over.completeExceptionally(e);
+            }
+        });
+        return over;
+    }
+
+    /// Refuses further operations. The sessions belong to the program's.
+    public void close() {
+        isClosed = true;
+    }
+}

@@ -1,0 +1,186 @@
+package io.leasehold.structures.internal.client.cluster;
+
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.ledger.Backpressure;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Premise;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Takes one request to a group's leader, through fail-overs. Not thread-safe.
+final class LeaderSearch {
+    /// An attempt has so much longer for each byte: 4 MB a second. Sending a long request again only slows a leader that is busy with it.
+    private static final long NANOS_PER_BYTE = 250;
+    /// A longer request costs far more than asking a node first whether it leads.
+    private static final int UNASKED_BYTES_MAX = 2 << 20;
+    private static final long PAUSE_MIN_NANOS = 2_000_000;
+    private static final long PAUSE_MAX_NANOS = 40_000_000;
+    /// A node that has no room for a request gets part of it all the same.
+    private static final long REFUSAL_PAUSE_MAX_NANOS = 100_000_000;
+    private static final int ROUNDS_PER_LAYOUT = 8;
+    /// A caller that does not wait through an outage still gets time to connect.
+    private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final Peers peers;
+    private final int group;
+    private final RetryDeadline deadline;
+    private final RandomGenerator random;
+    private final boolean changes;
+    private final @Nullable Binding binding;
+    private final Set<Integer> tried = new HashSet<>();
+    /// The nodes whose last attempt has had no response.
+    private final Set<Integer> silent = new HashSet<>();
+    private long attemptNanos = ClusterClient.ATTEMPT_NANOS;
+    private int node;
+    private int rounds;
+    private int refusals;
+    private boolean isInDoubt;
+    private String obstacle = "no node leads it";
+    /// It says more than the failure of another node does.
+    private @Nullable String suspension;
+    private Future<Boolean> isGone = CompletableFuture.completedFuture(false);
+
+    /// @param leader the node to ask first, or -1
+    /// @param changes whether the request may change anything
+    /// @param binding `null` unless the request comes from the handle of a structure
+    LeaderSearch(Peers peers, int group, int leader, boolean changes, @Nullable Binding binding, RetryDeadline deadline) {
+        this.peers = peers;
+        this.binding = binding;
+        this.group = group;
+        this.changes = changes;
+        this.deadline = deadline;
+        random = deadline.pacing().random();
+        node = leader >= 0 ? leader : next(-1);
+    }
+
+    /// The node that was asked last.
+    int node() {
+        return node;
+    }
+
+    /// Whether an attempt may have taken effect without its response.
+    boolean isInDoubt() {
+        return isInDoubt;
+    }
+
+    /// Sends the request until a leader responds.
+    ///
+    /// @param since see [Premise]
+    Response send(Request.Body body, LogPosition since) {
+        Premise premise = binding == null ? Premise.NONE : binding.premise(since);
+        long cluster = peers.cluster();
+        byte[] request = new Request(cluster, group, body, premise).encode();
+        while (isGone.state() != Future.State.SUCCESS || !isGone.resultNow()) {
+            if (cluster != peers.cluster() && !isInDoubt) {
+                // The session has found out its cluster, or has gone on to that cluster's replacement, before this client's first response.
+                cluster = peers.cluster();
+                request = new Request(cluster, group, body, premise).encode();
+            }
+            int hint = -1;
+            try {
+                int leader = request.length > UNASKED_BYTES_MAX ? askForLeader() : node;
+                Response response = leader == node ? call(request, changes) : new Response(0, new NodeAnswer.NotLeader(leader));
+                silent.remove(node);
+                switch (response.answer()) {
+                    case NodeAnswer.NotLeader(int other) -> hint = other;
+                    case NodeAnswer.Unsure _ -> isInDoubt = changes;
+                    case NodeAnswer.Suspended(boolean isLogged, String reason) -> {
+                        isInDoubt |= isLogged;
+                        suspension = "node " + node + " has suspended it, because " + reason;
+                    }
+                    default -> {
+                        return response;
+                    }
+                }
+            } catch (NodeUnavailableException | OutcomeUnknownException e) {
+                silent.add(node);
+                obstacle = String.valueOf(e.getMessage());
+            } catch (CapacityException e) {
+                if (!Backpressure.isCauseOf(e) || deadline.isOver()) {
+                    throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
+                }
+                deadline.pacing().backOff(refusals++, PAUSE_MIN_NANOS, REFUSAL_PAUSE_MAX_NANOS);
+                continue;
+            } catch (RuntimeException e) {
+                throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
+            }
+            tried.add(node);
+            node = next(hint);
+        }
+        return new Response(0, NodeAnswer.Missing.GONE);
+    }
+
+    /// The leader as the node knows it, or -1. A node without the group counts as leader, since only the request learns why it has none.
+    private int askForLeader() {
+        NodeAnswer answer = call(new Request(peers.cluster(), group, new Request.Describe()).encode(), false).answer();
+        List<NodeAnswer.Progress> replicas = answer instanceof NodeAnswer.Status status ? status.replicas() : List.of();
+        return replicas.stream().filter(replica -> replica.group() == group).mapToInt(NodeAnswer.Progress::leader).findAny().orElse(node);
+    }
+
+    private Response call(byte[] request, boolean isChange) {
+        long startNanos = deadline.elapsedNanos();
+        long limitNanos = attemptNanos + NANOS_PER_BYTE * request.length;
+        // The last moments of the timeout are too short even for a refusal, and would put a change in doubt that no node has taken.
+        RetryDeadline end = isChange && !isInDoubt ? deadline.leaving(ClusterClient.ATTEMPT_NANOS) : deadline;
+        try {
+            Duration timeout = Duration.ofNanos(Math.clamp(end.remainingNanos(), 1, limitNanos));
+            return isChange ? peers.callLeader(node, group, request, timeout, end) : peers.call(node, request, timeout);
+        } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            isInDoubt |= isChange && e.effect() == LeaseException.Effect.UNKNOWN;
+            attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? limitNanos / 2 : 0;
+            throw e;
+        }
+    }
+
+    private int next(int hint) {
+        if (deadline.isOver() || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS && isOutage())) {
+            String detail = suspension != null ? suspension : "no leader with a majority responded (" + obstacle + ")";
+            throw isInDoubt ? inDoubt(detail, null) : deadline.unavailable(detail, null);
+        }
+        // A restore from a backup brings back members that the layout has dropped.
+        List<Integer> holders = group == Place.CATALOGUE.group() && rounds > 0 ? peers.known() : peers.holders(group);
+        if (hint >= 0 && !tried.contains(hint) && holders.contains(hint)) {
+            return hint;
+        }
+        List<Integer> untried = holders.stream().filter(holder -> !tried.contains(holder)).toList();
+        if (!untried.isEmpty()) {
+            return untried.get(random.nextInt(untried.size()));
+        }
+        // The group may have moved to nodes that this client has not heard of.
+        if (rounds++ % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !holders.contains(hint))) {
+            peers.refresh();
+        }
+        if (binding != null && rounds % ROUNDS_PER_LAYOUT == 0) {
+            isGone = binding.isGone();
+        }
+        deadline.pacing().backOff(rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
+        tried.clear();
+        return next(-1);
+    }
+
+    /// While most of its nodes respond, a group without a leader is about to get one: it is new, or amid an election or a hand-over.
+    private boolean isOutage() {
+        List<Integer> holders = peers.holders(group);
+        return suspension != null || 2 * holders.stream().filter(silent::contains).count() >= holders.size();
+    }
+
+    OutcomeUnknownException inDoubt(String detail, @Nullable Throwable cause) {
+        String limit = deadline.isOver() && !deadline.setting().isEmpty() ? "; " + deadline.setting() + " has passed" : "";
+        return OutcomeUnknownException.of(deadline.what() + " was sent and may take effect, but " + detail + limit, cause);
+    }
+}

@@ -1,0 +1,103 @@
+package io.leasehold.structures.internal.client.cluster;
+
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the connections to the nodes of a durable cluster. It connects in the background, so a silent node holds up no caller for long.
+/// Thread-safe.
+public final class Links {
+    /// A node that has refused a connection is left alone for so long.
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final IntFunction<List<Supplier<Session>>> routes;
+    private final LongSupplier clock;
+    private final Map<Integer, Attempt> attempts = new ConcurrentHashMap<>();
+
+    /// An open session, and the way to call its node.
+    ///
+    /// @param takesPremises true until the node has shown to be of 0.3.0 or earlier
+    public record Link(Session session, ResidentCaller caller, AtomicBoolean takesPremises) {
+    }
+
+    private record Attempt(CompletableFuture<Link> link, int route, long startNanos) {
+    }
+
+    /// @param routes the ways to reach a node, which are tried in turn
+    public Links(IntFunction<List<Supplier<Session>>> routes, LongSupplier clock) {
+        this.routes = routes;
+        this.clock = clock;
+    }
+
+    /// The link to a node.
+    ///
+    /// @throws NodeUnavailableException if there is none within `wait`
+    /// @throws IllegalStateException if the program has closed its session
+    public Link to(int node, Duration wait) {
+        Attempt attempt = attempts.get(node);
+        if (attempt == null || isOver(attempt)) {
+            attempt = Objects.requireNonNull(attempts.compute(node, (_, last) -> last == null || isOver(last) ? start(node, last) : last));
+        }
+        try {
+            return Uninterruptibles.getUninterruptibly(attempt.link, wait);
+        } catch (TimeoutException e) {
+            throw NodeUnavailableException.of("node " + node + " has not accepted a connection yet", e);
+        } catch (ExecutionException e) {
+            Throwable cause = Objects.requireNonNull(e.getCause());
+            Throwables.throwIfInstanceOf(cause, IllegalStateException.class);
+            throw NodeUnavailableException.of("node " + node + ": " + cause.getMessage(), cause);
+        }
+    }
+
+    private boolean isOver(Attempt attempt) {
+        return switch (attempt.link.state()) {
+            case RUNNING -> false;
+            case SUCCESS -> !attempt.link.resultNow().session.isOpen();
+            case FAILED, CANCELLED -> clock.getAsLong() - attempt.startNanos >= RETRY_NANOS;
+        };
+    }
+
+    private Attempt start(int node, @Nullable Attempt last) {
+        int route = last == null || !last.link.isCompletedExceptionally() ? 0 : last.route + 1;
+        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route), Threads.upkeep("leasehold-link")::start), route,
+                clock.getAsLong());
+    }
+
+    private Link connect(int node, int route) {
+        List<Supplier<Session>> all = routes.apply(node);
+        if (all.isEmpty()) {
+            throw NodeUnavailableException.of("its address is unknown", null);
+        }
+        Session session = all.get(Math.floorMod(route, all.size())).get();
+        if (!session.isDurable() || !session.nodes().contains(node)) {
+            throw NodeUnavailableException.of("its address leads to another node, or to one without --data", null);
+        }
+        return new Link(session, (ResidentCaller) session.caller(session.open(Request.TARGET)).orElseThrow(),
+                new AtomicBoolean(true));
+    }
+
+    /// Has the next attempt take another route, since this one leads to another cluster.
+    public void reject(int node) {
+        attempts.computeIfPresent(node, (_, last) -> new Attempt(
+                CompletableFuture.failedFuture(NodeUnavailableException.of("it belongs to another cluster", null)), last.route,
+                clock.getAsLong()));
+    }
+}

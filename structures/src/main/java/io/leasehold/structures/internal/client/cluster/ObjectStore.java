@@ -1,0 +1,47 @@
+package io.leasehold.structures.internal.client.cluster;
+
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+
+/// Reaches an object behind a group's log. Thread-safe.
+///
+/// @param trustsClocks whether queries may rely on the leader's clock
+public record ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) implements Share.Store {
+    public byte[] apply(String what, byte[] operation, boolean isQuery) {
+        return apply(client.begin(what), operation, isQuery);
+    }
+
+    public byte[] apply(RetryDeadline deadline, byte[] operation, boolean isQuery) {
+        return resultOf(applySince(LogPosition.NONE, deadline, operation, isQuery), deadline);
+    }
+
+    /// See [ClusterClient#runSince].
+    public Response applySince(LogPosition since, RetryDeadline deadline, byte[] operation, boolean isQuery) {
+        Place place = structure.places().getFirst();
+        if (!isQuery) {
+            return client.runSince(since, place, new Operation.Invoke(operation), deadline);
+        }
+        return client.askSince(since, place.group(), new Request.Query(place.slot(), trustsClocks, operation), deadline).response();
+    }
+
+    public StoredSettings settings() {
+        return new StoredSettings(client, structure);
+    }
+
+    /// The result in a response, or the failure.
+    public static byte[] resultOf(Response response, RetryDeadline deadline) {
+        return ClusterClient.expect(response.answer(), NodeAnswer.Data.class, deadline).bytes();
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

@@ -1,0 +1,322 @@
+package io.leasehold.structures.internal.client.cluster;
+
+import com.google.common.collect.Comparators;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps what a client or a node knows of a durable cluster, and calls single nodes. Thread-safe.
+public final class Peers {
+    private static final Duration CONNECT_WAIT = Duration.ofMillis(300);
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Seeds seeds;
+    private final Links links;
+    private final Shortcut shortcut;
+    private final AtomicReference<Layout> layout = new AtomicReference<>(Layout.UNFOUNDED);
+    private final Set<Integer> refreshing = ConcurrentHashMap.newKeySet();
+    /// The former members that take part in the catalogue's group again.
+    private final Set<Integer> restored = ConcurrentHashMap.newKeySet();
+    private volatile long cluster;
+
+    /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
+    /// than its peers do.
+    ///
+    /// @param companion gives a session at an address in the catalogue
+    /// @param roster that of a program's session; a node has none
+    public record Seeds(Function<String, Session> companion, Supplier<List<Integer>> nodes, IntFunction<Session> connect,
+            Optional<Roster> roster) {
+
+        public Seeds(Function<String, Session> companion, Supplier<List<Integer>> nodes, IntFunction<Session> connect) {
+            this(companion, nodes, connect, Optional.empty());
+        }
+        /// The members, as a program's session follows them.
+        public static Seeds of(Session session) {
+            Session all = session.cluster();
+            return new Seeds(session::companion, all::nodes, node -> all.successor(Duration.ZERO).on(node), Optional.of(all.roster()));
+        }
+    }
+
+    /// What a node says of itself.
+    ///
+    /// @param wallMicros its wall clock; 0 if it is of 0.3.0 or earlier
+    public record Report(NodeAnswer.Status status, long wallMicros) {
+    }
+
+    /// A way to call nodes without a session, which members have.
+    public interface Shortcut {
+
+        /// Fails as [Peers#call] does.
+        ///
+        /// @return `null` if it has not sent the request, because the node can be called only by a session
+        byte @Nullable [] call(int node, byte[] request, Duration timeout);
+
+        /// As [Links#reject].
+        default void reject(int node) {
+        }
+    }
+
+    private interface Exchange {
+        Response run(Links.Link link, byte[] request);
+    }
+
+    public Peers(Seeds seeds, LongSupplier clock) {
+        this(seeds, (_, _, _) -> null, clock);
+    }
+
+    public Peers(Seeds seeds, Shortcut shortcut, LongSupplier clock) {
+        this.seeds = seeds;
+        this.shortcut = shortcut;
+        links = new Links(this::routes, clock);
+    }
+
+    private List<Supplier<Session>> routes(int node) {
+        List<Supplier<Session>> routes = new ArrayList<>();
+        if (seeds.nodes.get().contains(node)) {
+            routes.add(() -> seeds.connect.apply(node));
+        }
+        layout().member(node).ifPresent(member -> routes.add(() -> seeds.companion.apply(member.address())));
+        Optional.ofNullable(formerMembers().get(node)).ifPresent(address -> routes.add(() -> seeds.companion.apply(address)));
+        return routes;
+    }
+
+    private Map<Integer, String> formerMembers() {
+        return seeds.roster.map(Roster::formerMembers).orElse(Map.of());
+    }
+
+    /// The newest layout that it has seen.
+    public Layout layout() {
+        return Objects.requireNonNull(layout.get());
+    }
+
+    /// The id of the cluster; 0 while it is unknown. Until a node has told it, it is that of the program's session.
+    public long cluster() {
+        return cluster != 0 ? cluster : sessionsCluster();
+    }
+
+    private long sessionsCluster() {
+        return seeds.roster.map(Roster::cluster).orElse(0L);
+    }
+
+    /// Whether the program's session has gone on to a cluster that has taken the place of this one.
+    boolean isSuperseded() {
+        return sessionsCluster() != 0 && sessionsCluster() != cluster();
+    }
+
+    /// Reaches only nodes of that cluster from now on, and forgets the layout of another.
+    public void bindTo(long id) {
+        cluster = id;
+        layout.updateAndGet(known -> known.cluster() == id ? known : Layout.UNFOUNDED);
+    }
+
+    /// Keeps a layout if it is newer, and of the same cluster.
+    public void learn(Layout other) {
+        if (other.cluster() != 0 && other.cluster() == cluster) {
+            layout.updateAndGet(known -> other.version() > known.version() ? other : known);
+        }
+    }
+
+    /// As [#learn], and takes the layout's cluster for its own if it has none yet.
+    public void adopt(Layout other) {
+        if (cluster == 0 && other.cluster() != 0 && (sessionsCluster() == 0 || sessionsCluster() == other.cluster())) {
+            bindTo(other.cluster());
+        }
+        learn(other);
+    }
+
+    /// As [#adopt], for a layout that the catalogue has read through its log. That replaces even a newer one which was known `before` it
+    /// was asked for, since only a restore from a backup explains such a layout.
+    void confirm(Layout current, Layout before) {
+        adopt(current);
+        if (current.cluster() == cluster && !isSuperseded()) {
+            layout.compareAndSet(before, current);
+            restored.clear();
+            seeds.roster.ifPresent(roster -> roster.correct(current.members().stream().filter(one -> one.isActive() || one.isLeaving())
+                    .map(one -> Listing.first(one.node(), one.generation(), one.isActive(), one.address())).toList()));
+        }
+    }
+
+    /// The nodes that may lead a group.
+    public List<Integer> holders(int group) {
+        List<Integer> listed = layout().holders(group);
+        return listed.isEmpty() ? seeds.nodes.get() : listed;
+    }
+
+    /// The members, and the seeds that the layout lacks. All of its members may have been replaced by those.
+    public List<Integer> known() {
+        return Stream.of(layout().holders(Place.CATALOGUE.group()), seeds.nodes.get(), restored).flatMap(Collection::stream).distinct()
+                .toList();
+    }
+
+    /// Asks all known nodes for a newer layout, in the background, since those that have left may be silent.
+    void refresh() {
+        Set<Integer> former = formerMembers().keySet();
+        for (int node : Sets.union(Set.copyOf(known()), former)) {
+            if (refreshing.add(node)) {
+                Threads.upkeep("leasehold-peers").start(() -> {
+                    try {
+                        describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> {
+                            adopt(status.layout());
+                            if (former.contains(node) && status.cluster() == cluster && hasCatalogueLeader(status)) {
+                                restored.add(node);
+                            }
+                        });
+                    } catch (IllegalStateException _) {
+                        // The program has closed its session.
+                    } finally {
+                        refreshing.remove(node);
+                    }
+                });
+            }
+        }
+    }
+
+    private static boolean hasCatalogueLeader(NodeAnswer.Status status) {
+        return status.replicas().stream().anyMatch(replica -> replica.group() == Place.CATALOGUE.group() && replica.leader() >= 0);
+    }
+
+    /// The link to a node; see [Links#to].
+    public Links.Link link(int node) {
+        return links.to(node, CONNECT_WAIT);
+    }
+
+    /// Makes one call.
+    ///
+    /// @throws OutcomeUnknownException if the request was sent, and its response was lost
+    /// @throws NodeUnavailableException if it was not sent, or the node belongs to another cluster
+    public Response call(int node, byte[] request, Duration timeout) {
+        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO));
+    }
+
+    /// As [#call], but waits until `deadline` for as long as the node confirms that it leads `group`. To give up on a leader that is only
+    /// slow would add to its load, and put the request in doubt.
+    Response callLeader(int node, int group, byte[] request, Duration timeout, RetryDeadline deadline) {
+        // The question takes the second half, so a silent node costs no more than `timeout`.
+        Duration half = timeout.dividedBy(2).plusNanos(1);
+        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, half,
+                () -> deadline.isOver() || !leads(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
+                        : Comparators.min(half, deadline.remaining())));
+    }
+
+    /// It asks on the link of the request, since another link says nothing about that one.
+    private static boolean leads(int node, Links.Link link, int group, Duration timeout) {
+        try {
+            byte[] describe = new Request(0, 0, new Request.Describe()).encode();
+            return callBySession(node, link, describe, timeout, () -> Duration.ZERO).answer() instanceof NodeAnswer.Status status
+                    && status.replicas().stream().anyMatch(replica -> replica.group() == group && replica.leader() == node);
+        } catch (LeaseException _) {
+            return false;
+        }
+    }
+
+    private Response call(int node, byte[] request, Duration connectWait, Duration timeout, Exchange exchange) {
+        byte[] bytes = shortcut.call(node, request, timeout);
+        Response response = bytes != null ? Response.decode(bytes) : callInItsVersion(links.to(node, connectWait), request, exchange);
+        if (response.answer() instanceof NodeAnswer.OtherCluster) {
+            shortcut.reject(node);
+            links.reject(node);
+            throw NodeUnavailableException.of("node " + node + " belongs to another cluster", null);
+        }
+        return response;
+    }
+
+    private static Response callInItsVersion(Links.Link link, byte[] request, Exchange exchange) {
+        if (link.takesPremises().get()) {
+            Response response = exchange.run(link, request);
+            if (!response.answer().equals(Request.PREMISE_UNKNOWN)) {
+                return response;
+            }
+            link.takesPremises().set(false);
+        }
+        return exchange.run(link, Request.withoutPremise(request));
+    }
+
+    private static Response callBySession(int node, Links.Link link, byte[] request, Duration timeout, Supplier<Duration> extension) {
+        try {
+            return Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout, extension));
+        } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
+            // These speak of the link, and not of the structure.
+            throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
+        }
+    }
+
+    /// Asks a node of any cluster what it knows, and learns from that.
+    ///
+    /// @return empty if it does not respond within about `timeout`
+    public Optional<NodeAnswer.Status> describe(int node, Duration timeout) {
+        return describeWithClock(node, timeout).map(Report::status);
+    }
+
+    /// As [#describe].
+    public Optional<Report> describeWithClock(int node, Duration timeout) {
+        if (ask(node, new Request(0, 0, new Request.Describe()), timeout).orElse(null)
+                instanceof Response(long wallMicros, NodeAnswer.Status status, _)) {
+            learn(status.layout());
+            return Optional.of(new Report(status, wallMicros));
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Response> ask(int node, Request request, Duration timeout) {
+        try {
+            return Optional.of(call(node, request.encode(), timeout, timeout,
+                    (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO)));
+        } catch (LeaseException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// Asks a node which objects it can run. One of a release without objects has no types.
+    ///
+    /// @return empty if it does not respond within about `timeout`
+    public Optional<NodeAnswer.Support> support(int node, Duration timeout) {
+        return ask(node, new Request(cluster, 0, new Request.Types()), timeout).map(Response::answer)
+                .map(answer -> answer instanceof NodeAnswer.Support support ? support : new NodeAnswer.Support(List.of(), List.of()));
+    }
+
+    /// The members that respond, and lack the type with this signature.
+    public List<Integer> lacking(List<String> type) {
+        Map<Integer, CompletableFuture<Optional<NodeAnswer.Support>>> asked = Maps.toMap(holders(Place.CATALOGUE.group()),
+                node -> CompletableFuture.supplyAsync(() -> support(node, DESCRIBE_TIMEOUT), Threads.upkeep("leasehold-peers")::start));
+        return List.copyOf(Maps.filterValues(asked, support -> support.join().filter(said -> !said.types().contains(type)).isPresent())
+                .keySet());
+    }
+
+    /// Asks several nodes at once, as [#describe] does.
+    public Map<Integer, Optional<NodeAnswer.Status>> describeAll(List<Integer> nodes) {
+        Map<Integer, CompletableFuture<Optional<NodeAnswer.Status>>> asked = Maps.toMap(nodes,
+                node -> CompletableFuture.supplyAsync(() -> describe(node, DESCRIBE_TIMEOUT), Threads.upkeep("leasehold-peers")::start));
+        return Map.copyOf(Maps.transformValues(asked, CompletableFuture::join));
+    }
+}

@@ -1,0 +1,34 @@
+package io.leasehold.structures.internal.client.counter;
+
+import com.google.common.collect.Range;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.bytes.ReplicatedBytes;
+import io.leasehold.structures.internal.client.bytes.Words;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.memory.LeaseTerms;
+import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.HeapType;
+import io.leasehold.structures.internal.client.type.Heaps;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import java.util.List;
+import java.util.Optional;
+
+/// Opens and recognises counters.
+public record CounterType(String name, Root root) implements HeapType {
+    public static final CounterType TYPE = new CounterType("counter",
+            new Root(CounterEngine.FORMAT, Range.singleton((long) CounterEngine.ROOT_BYTES), LeaseTerms.DEFAULT));
+
+    public Share<Words> open(Opener opener, String counter, HandleSettings settings) {
+        return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(),
+                (client, found) -> new ReplicatedBytes(client, found, settings),
+                new Heaps.Use<CounterEngine, Words>(Protection.STRUCTURE, _ -> newRootBytes(),
+                        memory -> CounterEngine.open(memory, counter, settings.timeout()), CounterEngine.Direct::new));
+    }
+
+    @Override
+    public Optional<Description> recognise(Spec spec) {
+        return HeapType.super.recognise(spec).map(counter -> counter.withCapacity(0));
+    }
+}

@@ -1,0 +1,86 @@
+package io.leasehold.structures.internal.client.handle;
+
+import com.google.common.base.Suppliers;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionHold;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.memory.HeapEvents;
+import io.leasehold.structures.internal.client.memory.HeapMemory;
+import io.leasehold.structures.internal.client.memory.LeaseTerms;
+import io.leasehold.structures.internal.client.memory.LeasedMemory;
+import io.leasehold.structures.internal.client.memory.SpreadMemory;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.lang.ref.Cleaner;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Creates the memories of a handle's attachments, for one structure and the session through which the program opened it. Thread-safe.
+public final class AttachmentFactory {
+    private static final Supplier<Cleaner> CLEANER = Suppliers.memoize(Cleaner::create);
+
+    final Pacing pacing;
+    private final Session session;
+    private final RemoteHeap heap;
+    private final Protection protection;
+    private final LeaseTerms terms;
+    /// All memories number their leases together, so what one has cached tells the next which of its leases are old enough.
+    private final AtomicLong grants = new AtomicLong();
+    /// The root's node asks for sweeps in its responses to heartbeats, so an idle handle stays connected to that one node.
+    private final AtomicReference<@Nullable SessionHold> atRoot = new AtomicReference<>();
+
+    public AttachmentFactory(Session session, RemoteHeap heap, Protection protection, LeaseTerms terms, Pacing pacing) {
+        this.pacing = pacing;
+        this.session = session;
+        this.heap = heap;
+        this.protection = protection;
+        this.terms = terms;
+    }
+
+    /// The name of the structure's heap, which in a cluster no other structure has had.
+    public String heapName() {
+        return heap.name();
+    }
+
+    /// Returns a memory on the sessions that are open now.
+    ///
+    /// @throws NodeUnavailableException if the root's node is being reconnected, or has restarted
+    HeapMemory attach(HeapEvents events) {
+        Session now = session.successor(Duration.ZERO);
+        holdAtRoot(heap.in(now).keepConnected());
+        return attach(now, protection, events);
+    }
+
+    /// A sweep reads all of the structure, so leases on single blocks would only make it slow.
+    HeapMemory attachForSweep() {
+        return attach(session.successor(Duration.ZERO), Protection.STRUCTURE, HeapEvents.IGNORED);
+    }
+
+    /// Lets the session at the root's node go idle, until the next [#attach].
+    void release() {
+        holdAtRoot(null);
+    }
+
+    /// Has a handle that the program drops [#release] too. Only a cluster's session can go idle.
+    void releaseAfter(Object handle) {
+        if (session.isOfCluster() || ReservedNames.ownerOf(heap.name()).isPresent()) {
+            CLEANER.get().register(handle, this::release);
+        }
+    }
+
+    private void holdAtRoot(@Nullable SessionHold next) {
+        SessionHold last = atRoot.getAndSet(next);
+        if (last != null) {
+            last.close();
+        }
+    }
+
+    private HeapMemory attach(Session now, Protection wanted, HeapEvents events) {
+        return now.isOfCluster() ? new SpreadMemory(now, heap.in(now), wanted, terms, pacing, grants, events)
+                : new LeasedMemory(now, heap.in(now), wanted, terms, pacing, grants, events, null);
+    }
+}

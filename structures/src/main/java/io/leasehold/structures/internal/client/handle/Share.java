@@ -1,0 +1,85 @@
+package io.leasehold.structures.internal.client.handle;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.MapMaker;
+import java.util.List;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Represents one handle's share in a store, which has the leases and caches. The last handle to close closes the store. Thread-safe.
+///
+/// A handle that the program drops never closes, so no timer or table may keep a store that is idle.
+public final class Share<S extends Share.Store> {
+    private final Shared<S> shared;
+    private final String name;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+
+    /// What a handle works through.
+    public interface Store {
+        void close();
+    }
+
+    private record Shared<S extends Store>(S store, AtomicLong shares) {
+    }
+
+    /// The open stores of one client.
+    public static final class Table {
+        private final ConcurrentMap<Object, Shared<?>> open = new MapMaker().weakValues().makeMap();
+
+        /// Returns a share in the store of `key`, which must determine its type. Callers that race may each open one.
+        @SuppressWarnings("unchecked")
+        public <S extends Store> Share<S> of(Object key, String name, Supplier<S> opening) {
+            Shared<S> known = (Shared<S>) open.get(key);
+            if (known != null && known.shares.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0) {
+                return new Share<>(known, name);
+            }
+            Share<S> first = sole(name, opening.get());
+            open.put(key, first.shared);
+            return first;
+        }
+
+        /// Adds what closes each store, should dropped handles leave it open.
+        public void addClosers(List<AutoCloseable> closers) {
+            open.values().forEach(one -> closers.add(() -> {
+                if (one.shares.getAndSet(0) > 0) {
+                    one.store.close();
+                }
+            }));
+        }
+    }
+
+    private Share(Shared<S> shared, String name) {
+        this.shared = shared;
+        this.name = name;
+    }
+
+    public static <S extends Store> Share<S> sole(String name, S store) {
+        return new Share<>(new Shared<>(store, new AtomicLong(1)), name);
+    }
+
+    /// Returns the store, unless this handle is closed.
+    public S get() {
+        Preconditions.checkState(!isClosed.get(), "the handle of '%s' is closed", name);
+        return shared.store;
+    }
+
+    /// Returns this share after a last step of opening, or closes it if that fails.
+    public Share<S> after(Consumer<S> step) {
+        try {
+            step.accept(get());
+            return this;
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    public void close() {
+        if (!isClosed.getAndSet(true) && shared.shares.decrementAndGet() == 0) {
+            shared.store.close();
+        }
+    }
+}

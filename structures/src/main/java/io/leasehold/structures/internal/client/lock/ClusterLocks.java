@@ -1,0 +1,201 @@
+package io.leasehold.structures.internal.client.lock;
+
+import com.google.common.base.Preconditions;
+import com.google.common.collect.Comparators;
+import com.google.common.collect.MapMaker;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.call.Caller;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Workers;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Gives one session the locks of a durable cluster. Thread-safe.
+public final class ClusterLocks {
+    private static final System.Logger LOG = System.getLogger(ClusterLocks.class.getName());
+    private static final int GROUP = Place.CATALOGUE.group();
+    /// Waiters must leave a session enough calls for its holders and its structures.
+    private static final int WAITERS_MAX = Caller.CALLS_MAX / 4;
+    private static final Duration WAIT = Duration.ofSeconds(1);
+    /// A value refers to its key, so only the handles keep it.
+    private static final ConcurrentMap<Session, ClusterLocks> OF_SESSION = new MapMaker().weakKeys().weakValues().makeMap();
+
+    private final Session session;
+    private final Pacing pacing;
+    private final Semaphore places = new Semaphore(WAITERS_MAX, true);
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+    /// Each cluster has its own, so that a silent one costs no hold on another.
+    private final Workers renewers = Workers.overflowing(Threads.WORKERS_MAX, true);
+    private volatile ClusterClient client;
+    /// A cluster that has granted a replicated lock never returns to unreplicated ones.
+    private volatile boolean hasGranted;
+
+    private ClusterLocks(Session session, Pacing pacing) {
+        this.session = session;
+        this.pacing = pacing;
+        client = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
+    }
+
+    /// Returns nothing unless the session's nodes are durable.
+    public static Optional<ClusterLocks> of(Session session, Pacing pacing) {
+        return Optional.of(session).filter(Session::isDurable)
+                .map(durable -> OF_SESSION.computeIfAbsent(durable, _ -> new ClusterLocks(durable, pacing)));
+    }
+
+    RetryDeadline begin(String what) {
+        return client.begin(what);
+    }
+
+    Workers renewers() {
+        return renewers;
+    }
+
+    UUID newHolder() {
+        return new UUID(client.random().nextLong(), client.random().nextLong());
+    }
+
+    /// How many members keep each lock.
+    public int replicas() {
+        return (int) client.peers().layout().members().stream().filter(member -> member.isActive() || member.isLeaving()).count();
+    }
+
+    /// A client that names one member among several takes that member's unreplicated locks, as its peers of 0.2.0 do.
+    void warnUnlessNamesAreShared() {
+        if (!session.isOfCluster() && replicas() > 1 && !hasWarned.getAndSet(true)) {
+            LOG.log(System.Logger.Level.WARNING, "this client's locks exclude only the clients that name the same member, because the"
+                    + " cluster's locks are not replicated; run `leasehold members locks replicated`");
+        }
+    }
+
+    boolean areReplicated(RetryDeadline deadline) {
+        return hasGranted || probe(client, deadline);
+    }
+
+    private static boolean probe(ClusterClient asker, RetryDeadline deadline) {
+        NodeAnswer answer = asker.ask(GROUP, new Request.Propose(LockRequest.PROBE), deadline).response().answer();
+        asker.peers().adopt(answer instanceof NodeAnswer.Data(byte[] layout) ? Decoder.read(layout, Layout::decode)
+                : ClusterClient.expect(answer, NodeAnswer.Listing.class, deadline).layout());
+        return answer instanceof NodeAnswer.Data;
+    }
+
+    /// Forgets the known members if the session's own addresses lead to a leader, and returns whether they do. A lock cannot be opened
+    /// anew, so it must find a cluster that was replaced as a whole.
+    boolean startOver() {
+        ClusterClient fresh = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
+        try {
+            boolean _ = probe(fresh, TimeLimit.fixed(WAIT).start(pacing, "finding the cluster"));
+        } catch (NodeUnavailableException _) {
+            return false;
+        }
+        hasGranted = false;
+        client = fresh;
+        return true;
+    }
+
+    NodeAnswer.Lock ask(LockRequest request, RetryDeadline deadline) {
+        ClusterClient asker = client;
+        ClusterClient.Reply reply = asker.ask(GROUP, new Request.OnLocks(request), deadline);
+        if (reply.response().answer() instanceof NodeAnswer.Full) {
+            throw CapacityException.of(deadline.what() + ": the cluster holds as many locks as it can, or the principal as many as its"
+                    + " quota of leases; release some");
+        }
+        NodeAnswer.Lock answer = ClusterClient.expect(reply.response().answer(), NodeAnswer.Lock.class, deadline);
+        if (answer.token() != 0) {
+            hasGranted = true;
+        }
+        if (answer.layoutVersion() > asker.peers().layout().version()) {
+            asker.peers().describe(reply.node(), WAIT).ifPresent(status -> asker.peers().adopt(status.layout()));
+        }
+        return answer;
+    }
+
+    /// Waits for up to `timeout` and a short time at most, and returns whether the lock is free.
+    boolean await(String name, Duration timeout, RetryDeadline deadline) {
+        Duration wait = Comparators.min(timeout, WAIT);
+        boolean hasPlace = Uninterruptibles.tryAcquireUninterruptibly(places, wait);
+        try {
+            int millis = (int) Math.ceilDiv(wait.toNanos() - deadline.elapsedNanos(), 1_000_000);
+            return ask(new LockRequest.Await(name, hasPlace ? millis : 0), deadline).isMet();
+        } finally {
+            places.release(hasPlace ? 1 : 0);
+        }
+    }
+
+    /// The replicated locks that are held, and that the client may read.
+    public List<String> list() {
+        List<String> all = new ArrayList<>();
+        // The pages do not go through the log. The probe does, so the leader knows all holds that exist now.
+        boolean hasMore = probe(client, begin("listing the locks"));
+        while (hasMore) {
+            hasMore = all.addAll(names(all.isEmpty() ? "" : all.getLast() + '\0', Integer.MAX_VALUE));
+        }
+        return all;
+    }
+
+    /// Whether [#list] would have it.
+    public boolean has(String name) {
+        return LockRequest.isName(name) && probe(client, begin("looking '" + name + "' up")) && names(name, 1).contains(name);
+    }
+
+    private List<String> names(String from, int most) {
+        RetryDeadline deadline = begin("listing the locks");
+        NodeAnswer answer = client.ask(GROUP, new Request.OnLocks(new LockRequest.Names(from, most)), deadline).response().answer();
+        return Decoder.read(ClusterClient.expect(answer, NodeAnswer.Data.class, deadline).bytes(), in -> in.list(Decoder::text));
+    }
+
+    /// Takes a replicated lock from its holder, if it has one, and returns whether locks are replicated.
+    boolean destroy(String name) {
+        RetryDeadline deadline = begin("destroying lock '" + name + "'");
+        if (!probe(client, deadline)) {
+            return false;
+        }
+        // With the token, a request that is sent again cannot hit the next holder.
+        long token = ask(new LockRequest.Await(name, 0), deadline).token();
+        if (token != 0) {
+            change(client, new LockRequest.Destroy(name, token), deadline);
+        }
+        return true;
+    }
+
+    /// See `Members.replicateLocks`.
+    public static void replicate(ClusterClient client, boolean isOn) {
+        RetryDeadline deadline = client.begin("changing where locks are kept");
+        if (probe(client, deadline) == isOn) {
+            return;
+        }
+        List<Integer> members = client.peers().holders(GROUP);
+        // This waits longer for a first connection than a checkup does.
+        client.peers().describeAll(members);
+        Map<Integer, Boolean> upgraded = HealthProbe.upgraded(client.peers(), members, WAIT);
+        List<Integer> unfit = members.stream().filter(node -> !upgraded.getOrDefault(node, false)).toList();
+        Preconditions.checkArgument(!isOn || unfit.isEmpty(),
+                "locks stay unreplicated: the members %s are of 0.2.0 or do not respond; upgrade, start or remove them", unfit);
+        change(client, new LockRequest.Replicate(isOn), client.begin(deadline.what()));
+    }
+
+    private static void change(ClusterClient client, LockRequest request, RetryDeadline deadline) {
+        ClusterClient.expect(client.tell(GROUP, new Request.OnLocks(request), deadline).response().answer(), NodeAnswer.Lock.class,
+                deadline);
+    }
+}

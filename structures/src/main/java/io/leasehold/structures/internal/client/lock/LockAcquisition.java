@@ -1,0 +1,162 @@
+package io.leasehold.structures.internal.client.lock;
+
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/// Makes one acquisition of a lock on a durable cluster, through all its attempts. Not thread-safe.
+///
+/// While the cluster's locks are not replicated, it takes the unreplicated lock that clients of 0.2.0 take, and keeps that only as long as
+/// the log confirms this. Whatever was granted in doubt ends by itself, so a failure means that the lock is not acquired.
+public final class LockAcquisition {
+    private final ClusterLocks locks;
+    private final String name;
+    private final UUID holder;
+    private final Function<Duration, Optional<LeasedLockHold>> unreplicated;
+    /// What the last attempt has found. A waiter relies on it, and so adds nothing to the log.
+    private Finding last = Finding.NOTHING;
+
+    private enum Finding { NOTHING, TAKEN, UNREPLICATED }
+
+    private record Replicated(ClusterLocks locks, String name, UUID holder, long token) implements RenewedHold.Claim {
+        @Override
+        public boolean renew(RetryDeadline deadline) {
+            return locks.ask(new LockRequest.Renew(name, holder, token), deadline).isMet();
+        }
+
+        @Override
+        public void release(RetryDeadline deadline) {
+            locks.ask(new LockRequest.Release(name, holder, token), deadline);
+        }
+    }
+
+    private record Unreplicated(ClusterLocks locks, LeasedLockHold tenure) implements RenewedHold.Claim {
+        @Override
+        public long token() {
+            return tenure.token();
+        }
+
+        @Override
+        public boolean renew(RetryDeadline deadline) {
+            return !locks.areReplicated(deadline);
+        }
+
+        @Override
+        public void release(RetryDeadline deadline) {
+            tenure.end();
+        }
+
+        @Override
+        public boolean isIntact() {
+            return tenure.isKept();
+        }
+    }
+
+    /// @param unreplicated makes one attempt at the unreplicated lock, for up to the given time
+    public LockAcquisition(ClusterLocks locks, String name, Function<Duration, Optional<LeasedLockHold>> unreplicated) {
+        this.locks = locks;
+        this.name = name;
+        this.unreplicated = unreplicated;
+        holder = locks.newHolder();
+    }
+
+    /// Tries to begin a hold, for up to `timeout` and a short time at most, unless it has to wait for a leader. No attempt may follow one
+    /// that was cancelled.
+    public Optional<Hold> attempt(Duration timeout, BooleanSupplier isCancelled) {
+        // The search for a leader cannot be interrupted.
+        CompletableFuture<Optional<Hold>> begun =
+                CompletableFuture.supplyAsync(() -> attempt(timeout), Threads.waiter("leasehold-lock-attempt")::start);
+        while (true) {
+            try {
+                return Uninterruptibles.getUninterruptibly(begun, LeasedLockHold.WAIT);
+            } catch (ExecutionException e) {
+                Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
+                throw new IllegalStateException(e);
+            } catch (TimeoutException _) {
+                if (isCancelled.getAsBoolean()) {
+                    CompletableFuture<Void> _ = begun.thenAccept(late -> late.ifPresent(Hold::end));
+                    return Optional.empty();
+                }
+            }
+        }
+    }
+
+    private Optional<Hold> attempt(Duration timeout) {
+        try {
+            return step(timeout);
+        } catch (NodeUnavailableException e) {
+            if (last == Finding.UNREPLICATED || !locks.startOver()) {
+                throw e;
+            }
+            last = Finding.NOTHING;
+            return step(timeout);
+        }
+    }
+
+    private RetryDeadline begin() {
+        return locks.begin("acquiring lock '" + name + "'");
+    }
+
+    private Optional<Hold> step(Duration timeout) {
+        if (last == Finding.TAKEN) {
+            last = locks.await(name, timeout, begin()) ? Finding.NOTHING : Finding.TAKEN;
+            return Optional.empty();
+        }
+        if (last == Finding.NOTHING && locks.areReplicated(begin())) {
+            return acquire();
+        }
+        last = Finding.UNREPLICATED;
+        locks.warnUnlessNamesAreShared();
+        return unreplicated.apply(timeout).flatMap(this::confirm);
+    }
+
+    private Optional<Hold> acquire() {
+        RetryDeadline deadline = begin();
+        Optional<Hold> hold;
+        do {
+            long askedNanos = deadline.pacing().clock().getAsLong();
+            NodeAnswer.Lock answer = locks.ask(new LockRequest.Acquire(name, holder), deadline);
+            if (!answer.isMet()) {
+                last = Finding.TAKEN;
+                return Optional.empty();
+            }
+            hold = RenewedHold.begin(new Replicated(locks, name, holder, answer.token()), answer.termMillis(), askedNanos,
+                    deadline.pacing(), locks.renewers());
+        } while (hold.isEmpty());
+        return hold;
+    }
+
+    private Optional<Hold> confirm(LeasedLockHold tenure) {
+        RetryDeadline deadline = begin();
+        Optional<Hold> hold = Optional.empty();
+        try {
+            while (hold.isEmpty()) {
+                long askedNanos = deadline.pacing().clock().getAsLong();
+                if (locks.areReplicated(deadline)) {
+                    return acquire();
+                }
+                hold = RenewedHold.begin(new Unreplicated(locks, tenure), LockRequest.TERM_MILLIS, askedNanos, deadline.pacing(),
+                        locks.renewers());
+            }
+            CompletableFuture<Void> _ = tenure.whenLost().thenRun(hold.get()::lose);
+            return hold;
+        } finally {
+            if (hold.isEmpty()) {
+                tenure.end();
+            }
+        }
+    }
+}

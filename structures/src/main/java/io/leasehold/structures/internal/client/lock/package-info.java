@@ -1,0 +1,2 @@
+/// The leases behind a lock.
+package io.leasehold.structures.internal.client.lock;

@@ -1,0 +1,146 @@
+package io.leasehold.structures.internal.client.map;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.handle.Replaceable;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.engine.MapEngine;
+import io.leasehold.structures.internal.client.map.partitioned.NewTable;
+import io.leasehold.structures.internal.client.map.partitioned.PartitionMover;
+import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
+import io.leasehold.structures.internal.client.map.partitioned.PartitionedMap;
+import io.leasehold.structures.internal.client.map.partitioned.TableImage;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.client.map.store.DirectMap;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.client.map.store.ReopeningMap;
+import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
+import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Heaps;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.format.map.NewMap;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/// Opens an unreplicated map in the layout that it has, and chooses the layout of a new one.
+record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expectedSize, WantedTraits traits)
+        implements Opener.Unreplicated<MapStore<K, V>> {
+    private Heaps.Use<MapEngine<K, V>, MapStore<K, V>> use(String name) {
+        return new Heaps.Use<>(options.protection(), this::rootBytes, memory -> {
+            NewMap fresh = new NewMap(expectedSize, OptionalInt.empty(), traits.ofNewMap());
+            if (fresh.traits().isManaged()) {
+                CallLink.requireEngine(memory);
+            }
+            MapContext<K, V> context = MapContext.open(name, memory, options, codecs.keys(), codecs.values(), fresh);
+            CacheSettings again = traits.accept(name, context.root().traits());
+            MapEngine<K, V> engine = MapEngine.of(context, path);
+            engine.configure(again);
+            return engine;
+        }, DirectMap::new);
+    }
+
+    /// Only a node that offers upkeep lets the directory move out of the root.
+    private long rootBytes(Session now) {
+        boolean offersUpkeep = true;
+        try {
+            offersUpkeep = now.isOfCluster() ? !now.roster().seemsWell(0) || now.on(0).offersUpkeep() : now.offersUpkeep();
+        } catch (NodeUnavailableException _) {
+            // A cluster of 0.1.0 nodes would have needed node 0 for the name.
+        }
+        return MapRoot.bytes(Math.min(options.maxDepth(), offersUpkeep ? MapRoot.ROOT_DEPTH_MAX : Integer.MAX_VALUE));
+    }
+
+    @Override
+    public Share<MapStore<K, V>> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> shared) {
+        String name = wanted.name();
+        if (!heaps.opener().session().isOfCluster()) {
+            Preconditions.checkArgument(settings.partitions() <= 1, "on one node, partitions need replicas: call replicas(1) as well");
+            return use(name).open(heaps, wanted, settings, shared);
+        }
+        Function<RemoteHeap, UnreplicatedMap<K, V>> store = heap -> store(heaps, heap, wanted, settings);
+        BiFunction<UnreplicatedMap<K, V>, LeaseException, UnreplicatedMap<K, V>> reopen = (gone, cause) -> {
+            if (gone instanceof DirectMap<K, V> spread) {
+                heaps.discard(name, settings.timeout(), spread.handle().heapName(), cause);
+                spread.handle().abandon();
+            }
+            return heaps.onHeapAgain(wanted, settings.timeout(), use(name), store);
+        };
+        return heaps.onHeap(wanted, settings.timeout(), use(name), heap -> heaps.opener().shares().of(
+                List.of(PartitionTable.localName(heap), wanted, settings, shared), name,
+                () -> settings.recreates() ? new ReopeningMap<>(new Replaceable<>(store.apply(heap), reopen)) : store.apply(heap)));
+    }
+
+    private UnreplicatedMap<K, V> store(Heaps heaps, RemoteHeap heap, Description wanted, HandleSettings settings) {
+        TableImage image = TableImage.read(heap);
+        if (image.isBlank()) {
+            image = create(heaps.opener(), heap, wanted, settings).orElse(image);
+        }
+        if (!image.isPartitioned()) {
+            try {
+                return new DirectMap<>(heaps.attach(wanted, settings.timeout(), use(wanted.name()), heap));
+            } catch (IllegalArgumentException e) {
+                // A rival may have created it with partitions.
+                image = Optional.of(TableImage.read(heap)).filter(TableImage::isPartitioned).orElseThrow(() -> e);
+            }
+        }
+        MapTraits found = image.model().traits();
+        wanted.require(Description.of(found.isCache() ? CacheType.TYPE : MapType.TYPE, wanted.name(),
+                image.codecs().toArray(String[]::new)));
+        return partitioned(heaps.opener(), heap, new PartitionTable(heaps.opener().session(), wanted.name(), heap, image), settings,
+                traits.accept(wanted.name(), found));
+    }
+
+    /// Returns nothing if the map is to have no partitions. By default they would keep it from filling a very large cluster.
+    private Optional<TableImage> create(Opener opener, RemoteHeap root, Description wanted, HandleSettings settings) {
+        boolean isAskedFor = settings.partitions() > 0 || traits.ofNewMap().isManaged();
+        if (!isAskedFor && (settings.partitions() == HandleSettings.UNPARTITIONED || options.protection() == Protection.NONE
+                || opener.session().nodes().size() > HandleSettings.PARTITIONS_MAX)) {
+            return Optional.empty();
+        }
+        NewTable table = new NewTable(opener.session().successor(Duration.ZERO), root, opener.pacing().random());
+        List<Integer> nodes = table.nodes();
+        Preconditions.checkArgument(settings.partitions() <= 1 || !nodes.isEmpty(),
+                "'%s' was not created: partitions need replicas, or nodes that are all newer than 0.2.0", wanted.name());
+        return nodes.isEmpty() ? Optional.empty()
+                : Optional.of(table.create(nodes, settings.partitions(), options, wanted.codecs(), traits.ofNewMap()));
+    }
+
+    /// Each opener takes the steps that the creator has not been seen to finish.
+    private UnreplicatedMap<K, V> partitioned(Opener opener, RemoteHeap heap, PartitionTable table, HandleSettings settings,
+            CacheSettings stated) {
+        PartitionedMap<K, V> map = new PartitionedMap<>(new PartitionMover(table, opener.pacing()), codecs, options, path, expectedSize,
+                settings.recreates());
+        try {
+            if (!table.image().isComplete()) {
+                table.publish();
+                if (map.tryOpenAll() && table.mayWrite(table.cell(0).node())) {
+                    TableImage.markComplete(heap);
+                }
+            } else if (path == AccessPath.CALLS) {
+                // Options that rule calls out have to fail now.
+                boolean _ = map.tryOpenAll();
+            }
+            map.configure(stated);
+            return map;
+        } catch (RuntimeException e) {
+            map.close();
+            throw e;
+        }
+    }
+}

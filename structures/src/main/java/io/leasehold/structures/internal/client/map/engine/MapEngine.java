@@ -1,0 +1,122 @@
+package io.leasehold.structures.internal.client.map.engine;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.handle.Engine;
+import io.leasehold.structures.internal.client.map.resize.Resizer;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.format.map.NewMap;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+
+/// Runs the operations of a map on one memory. Thread-safe.
+public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLink link, MapDriver<K, V> driver)
+        implements Engine<MapEngine<K, V>> {
+    public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
+        return of(context, AccessPath.ONE_SIDED);
+    }
+
+    /// An engine whose operations take `path`.
+    ///
+    /// @throws IllegalArgumentException if they cannot
+    public static <K, V> MapEngine<K, V> of(MapContext<K, V> context, AccessPath path) {
+        // A near cache is filled from the blocks that the handle reads.
+        boolean hasNearCache = context.near().isOn();
+        if (hasNearCache && path == AccessPath.CALLS) {
+            throw new IllegalArgumentException("a handle with a near cache cannot take AccessPath.CALLS");
+        }
+        byte[] description = StructureCalls.describe(StructureCalls.MAP, context.codecs().keys(), context.codecs().values());
+        AccessPath chosen = hasNearCache ? AccessPath.ONE_SIDED : path;
+        TimeLimit timeout = MapRoot.limitOf(context.options());
+        return of(context, context.root().traits().isManaged() ? CallLink.required(context.memory(), chosen, description, timeout)
+                : new CallLink(context.memory(), chosen, description, timeout));
+    }
+
+    private static <K, V> MapEngine<K, V> of(MapContext<K, V> context, CallLink link) {
+        Resizer resizer = new Resizer(context);
+        return new MapEngine<>(context, resizer, link, new MapDriver<>(context, resizer, link));
+    }
+
+    public boolean isManaged() {
+        return context.root().traits().isManaged();
+    }
+
+    public boolean isCache() {
+        return context.root().traits().isCache();
+    }
+
+    /// Sets what is stated of a cache that has no partitions, unless the principal may only read it.
+    public void configure(CacheSettings stated) {
+        if (stated.equals(CacheSettings.NONE)) {
+            return;
+        }
+        MapTraits found = MapRoot.open(context.memory(), context.options(), context.codecs().keys().name(),
+                context.codecs().values().name(), NewMap.DEFAULT).traits();
+        RetryBudget budget = context.budget("changing the settings");
+        try {
+            for (int changes = 0; !stated.applyTo(found).equals(found); changes++) {
+                if (changes > 0) {
+                    budget.lostRace();
+                }
+                context.memory().requireWritable();
+                requireCurrent("has " + found + ", which cannot change");
+                found = adopt(stated.applyTo(found));
+            }
+        } catch (AccessDeniedException _) {
+            // A reader takes the cache as it is.
+        }
+    }
+
+    public void requireCurrent(String obstacle) {
+        Preconditions.checkArgument(link.isCurrent(), "'%s' %s while a node is of 0.3.0; upgrade that first", context.name(), obstacle);
+    }
+
+    /// Has the node take these traits unless it has later ones, and returns those that it has when it has evicted down to their bound.
+    public MapTraits adopt(MapTraits traits) {
+        ByteBuffer results;
+        do {
+            results = update("changing the settings", ManagedCalls.configure(traits));
+        } while (results.get() != 0);
+        return ManagedProtocol.getTraits(results);
+    }
+
+    /// Makes an update of [ManagedCalls], and returns its results.
+    public ByteBuffer update(String operation, ByteBuffer request) {
+        return new DeclinedCallRetry(this, operation).<ByteBuffer>until(() -> link.call(request, true));
+    }
+
+    public ManagedCalls managedCalls() {
+        return new ManagedCalls(link, context.name());
+    }
+
+    @Override
+    public MapEngine<K, V> on(Memory memory) {
+        return of(context.on(memory), link.on(memory));
+    }
+
+    @Override
+    public boolean shed(Duration limit) {
+        return new Janitor(this).shed(limit);
+    }
+
+    @Override
+    public void close() {
+        link.close();
+    }
+
+    @Override
+    public Sweeper sweeper() {
+        return new MapSweeper(context, resizer);
+    }
+}

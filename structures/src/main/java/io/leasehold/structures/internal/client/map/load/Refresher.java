@@ -1,0 +1,85 @@
+package io.leasehold.structures.internal.client.map.load;
+
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.protocol.map.KeyCall;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// Loads entries again in the background when they are read after some time. Thread-safe.
+///
+/// Only the node knows the age of an entry. So a handle asks it when it first finds a key, and then not before the entry can be due.
+final class Refresher<K, V> {
+    private static final System.Logger LOG = System.getLogger(Refresher.class.getName());
+    private static final int KEYS_MAX = 1 << 16;
+    /// A later read starts what finds no place.
+    private static final int RUNNING_MAX = 1024;
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Hasher64 HASHER = Hashing.xxh3_64();
+
+    private final CacheCalls<K, V> calls;
+    private final long afterNanos;
+    /// When to ask about a key next, by its hash.
+    private final Cache<Long, Long> dueNanos = Caffeine.newBuilder().maximumSize(KEYS_MAX).executor(Runnable::run).build();
+    private final Semaphore running = new Semaphore(RUNNING_MAX);
+
+    Refresher(CacheCalls<K, V> calls, long afterNanos) {
+        this.calls = calls;
+        this.afterNanos = afterNanos;
+    }
+
+    void noteHit(K key, Supplier<Load<K, V>> load) {
+        byte[] bytes = calls.encode(key);
+        long hash = HASHER.hashBytesToLong(bytes);
+        Long due = dueNanos.getIfPresent(hash);
+        if ((due == null || calls.pacing.clock().getAsLong() - due >= 0) && running.tryAcquire()) {
+            postpone(hash, Math.min(afterNanos, RETRY_NANOS));
+            Threads.virtual("leasehold-refresh").start(() -> {
+                try {
+                    refresh(bytes, hash, load.get());
+                } catch (RuntimeException e) {
+                    LOG.log(Level.WARNING, "an entry of cache '" + calls.name + "' keeps its value, because its refresh has failed", e);
+                } finally {
+                    running.release();
+                }
+            });
+        }
+    }
+
+    private void postpone(long hash, long nanos) {
+        dueNanos.put(hash, calls.pacing.clock().getAsLong() + nanos);
+    }
+
+    private void refresh(byte[] bytes, long hash, Load<K, V> load) {
+        List<KeyCall.Reply> replies = new ArrayList<>();
+        try {
+            calls.tryAll(List.of(new KeyCall(ManagedProtocol.REFRESH, afterNanos, bytes)), (_, reply) -> replies.add(reply), (_, _) -> { });
+        } catch (AccessDeniedException _) {
+            // A reader leaves it to the writers.
+            postpone(hash, afterNanos);
+        }
+        for (KeyCall.Reply reply : replies) {
+            if (reply.outcome() == ManagedProtocol.PRESENT) {
+                postpone(hash, reply.number());
+            } else if (reply.outcome() == ManagedProtocol.GRANTED) {
+                // The caller may have changed its own key since.
+                K key = ArrayCodec.decode(calls.store().codecs().keys(), bytes);
+                if (!load.runClaimed(key, reply.number())) {
+                    Change<V> _ = calls.store().run("refresh", key, Change.delete(calls.store().codecs().values()));
+                }
+                postpone(hash, afterNanos);
+            }
+        }
+    }
+}

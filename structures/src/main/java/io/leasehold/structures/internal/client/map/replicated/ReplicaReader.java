@@ -1,0 +1,293 @@
+package io.leasehold.structures.internal.client.map.replicated;
+
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Row;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Reads one partition of a replicated structure, linearizably. Thread-safe.
+///
+/// It reads the leader's copy one-sidedly, and keeps the result only if the leader's *authority* has lasted until the read completed. A
+/// read that fails, or that finds an entry due, goes through the log instead.
+public final class ReplicaReader {
+    private static final System.Logger LOG = System.getLogger(ReplicaReader.class.getName());
+    /// The client's clock may be so much slower than the leader's on nodes of 0.2.0. Later ones allow for all drift themselves.
+    private static final int DRIFT_PART = 100;
+    /// A reader asks for the next authority in the background when this part of the longest that it has had is left.
+    private static final int RENEWAL_PART = 3;
+    /// A read whose leader has changed tries the new one, and then the log.
+    private static final int ATTEMPTS = 2;
+
+    private final ClusterClient client;
+    private final Place place;
+    private final String what;
+    private final MapOptions options;
+    private final AccessPath path;
+    private final boolean isOneSided;
+    private final LongSupplier clock;
+    private volatile @Nullable View view;
+    private volatile long longestNanos;
+    // Guarded by this.
+    private @Nullable CompletableFuture<Void> renewal;
+    private boolean isClosed;
+
+    /// An authority, and the copy that it vouches for.
+    ///
+    /// @param untilNanos when it ends, by this client's clock
+    /// @param originMicros what to add to this client's clock to estimate the time of the log
+    private record View(Session session, String heap, ReplicaTable table, long term, long untilNanos, long originMicros) {
+    }
+
+    /// @param what names the structure in messages
+    /// @param isOneSided false to read only through the log, which relies on no clock
+    public ReplicaReader(ClusterClient client, Place place, String what, MapOptions options, AccessPath path, boolean isOneSided) {
+        this.client = client;
+        this.place = place;
+        this.what = "reading " + what;
+        this.options = options;
+        this.path = path;
+        this.isOneSided = isOneSided;
+        clock = client.pacing().clock();
+    }
+
+    /// Applies `oneSided` to the leader's copy if it can, and `throughLog` otherwise.
+    public <T extends @Nullable Object> T read(Function<ReplicaTable, T> oneSided, Function<RetryDeadline, T> throughLog) {
+        RetryDeadline deadline = null;
+        for (int attempt = 0; isOneSided && attempt < ATTEMPTS; attempt++) {
+            View before = view;
+            if (before == null) {
+                deadline = deadline != null ? deadline : client.begin(what);
+                before = renew(deadline);
+            }
+            if (before == null) {
+                break;
+            }
+            T result;
+            try {
+                result = oneSided.apply(before.table);
+            } catch (LeaseException | IllegalStateException e) {
+                discard(before, e);
+                continue;
+            }
+            long completedNanos = clock.getAsLong();
+            View after = view;
+            if (after == null || completedNanos - after.untilNanos >= 0) {
+                deadline = deadline != null ? deadline : client.begin(what);
+                after = renew(deadline);
+            } else if (after.untilNanos - completedNanos < longestNanos / RENEWAL_PART) {
+                CompletableFuture<Void> _ = startRenewal();
+            }
+            // No other node has led between two authorities of one term.
+            if (after != null && after.term == before.term && after.table.equals(before.table) && completedNanos - after.untilNanos < 0) {
+                return result;
+            }
+        }
+        return throughLog.apply(deadline != null ? deadline : client.begin(what));
+    }
+
+    /// The value of a key, if it has one.
+    @Nullable MemorySegment get(byte[] key) {
+        return valueOf(key, row(key, () -> { }));
+    }
+
+    /// The row of a key, which may be due. `onLog` runs if the read has to go through the log.
+    byte @Nullable [] row(byte[] key, Runnable onLog) {
+        return this.<byte @Nullable []>read(table -> table.get(key), deadline -> {
+            onLog.run();
+            return rowsThroughLog(List.of(key), deadline).getFirst();
+        });
+    }
+
+    /// As [#get], for each key.
+    List<@Nullable MemorySegment> getAll(List<byte[]> keys) {
+        List<byte @Nullable []> rows = read(table -> table.getAll(keys), deadline -> rowsThroughLog(keys, deadline));
+        List<@Nullable MemorySegment> values = new ArrayList<>(keys.size());
+        for (int i = 0; i < keys.size(); i++) {
+            values.add(valueOf(keys.get(i), rows.get(i)));
+        }
+        return values;
+    }
+
+    /// Only the log decides that an entry has expired. A write with an earlier time might otherwise find it after a read had not.
+    @Nullable MemorySegment valueOf(byte[] key, byte @Nullable [] row) {
+        byte[] decided = row != null && seemsDue(row) ? rowsThroughLog(List.of(key), client.begin(what)).getFirst() : row;
+        return decided == null ? null : Row.value(decided);
+    }
+
+    private boolean seemsDue(byte[] row) {
+        View now = view;
+        return Row.expiryMicros(row) != 0 && (now == null || Row.isDue(row, now.originMicros + clock.getAsLong() / 1000));
+    }
+
+    private List<byte @Nullable []> rowsThroughLog(List<byte[]> keys, RetryDeadline deadline) {
+        List<byte @Nullable []> rows = new ArrayList<>(keys.size());
+        while (rows.size() < keys.size()) {
+            List<Edit> reads = keys.subList(rows.size(), keys.size()).stream().map(Edit::reading).toList();
+            client.run(place, new Operation.Edits(reads), NodeAnswer.Edited.class, deadline).outcomes()
+                    .forEach(outcome -> rows.add(outcome.wasPresent() ? Row.of(0, outcome.value()) : null));
+        }
+        return rows;
+    }
+
+    long count() {
+        return read(ReplicaTable::count, deadline -> client.run(place, new Operation.Count(), NodeAnswer.Value.class, deadline).value());
+    }
+
+    /// Starts a scan, and returns the source of its groups, with the values of the rows that are not due. It begins in a copy that has all
+    /// completed writes. Since it is weakly consistent, it needs no authority after that.
+    Supplier<List<MapScan.Found<byte[], byte[]>>> scan() {
+        ReplicaTable.Scan scan = new ReplicaTable.Scan();
+        AtomicReference<@Nullable View> source = new AtomicReference<>();
+        return () -> {
+            RetryDeadline deadline = client.begin(what);
+            while (true) {
+                View from = source.updateAndGet(known -> known != null ? known : current(deadline));
+                if (from != null) {
+                    try {
+                        List<MapScan.Found<byte[], byte[]>> group = scan.next(from.table);
+                        long timeMicros = from.originMicros + clock.getAsLong() / 1000;
+                        List<MapScan.Found<byte[], byte[]>> live = group.stream().<MapScan.Found<byte[], byte[]>>mapMulti((found, out) -> {
+                            byte[] row = found.value().value();
+                            if (!Row.isDue(row, timeMicros)) {
+                                out.accept(new MapScan.Found<>(found.key(), Codec.BYTES, Row.value(row), Row.lifeNanos(row, timeMicros)));
+                            }
+                        }).toList();
+                        if (group.isEmpty() || !live.isEmpty()) {
+                            return live;
+                        }
+                        continue;
+                    } catch (LeaseException | IllegalStateException e) {
+                        discard(from, e);
+                        source.set(null);
+                    }
+                }
+                if (deadline.isOver()) {
+                    throw deadline.unavailable("no copy could be read", null);
+                }
+            }
+        };
+    }
+
+    /// A copy that has all writes that completed before this call.
+    private @Nullable View current(RetryDeadline deadline) {
+        View known = view;
+        if (isOneSided && known != null && clock.getAsLong() - known.untilNanos < 0) {
+            return known;
+        }
+        if (!isOneSided) {
+            // An authority that is asked for after this comes from a copy that is at least as new, whatever the clocks do.
+            client.run(place, new Operation.Count(), NodeAnswer.Value.class, deadline);
+            renew(deadline);
+        }
+        return renew(deadline);
+    }
+
+    /// Waits for the next authority.
+    ///
+    /// @return `null` if the leader's copy cannot be opened
+    private @Nullable View renew(RetryDeadline deadline) {
+        try {
+            Uninterruptibles.getUninterruptibly(startRenewal(), deadline.remaining());
+            return view;
+        } catch (TimeoutException e) {
+            throw deadline.unavailable("no leader with a majority responded", e);
+        } catch (ExecutionException e) {
+            Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private synchronized CompletableFuture<Void> startRenewal() {
+        client.requireOpen();
+        if (renewal == null || renewal.isDone()) {
+            renewal = CompletableFuture.runAsync(this::askLeader, Threads.upkeep("leasehold-authority")::start);
+        }
+        return renewal;
+    }
+
+    private void askLeader() {
+        RetryDeadline deadline = client.begin(what);
+        long askedNanos;
+        ClusterClient.Reply reply;
+        NodeAnswer.Authority authority;
+        int asks = 0;
+        // The authority may have begun as soon as it was asked for, so one that took a fail-over to come is of little use. On a slow disk
+        // the next one comes as late, so the reader goes on with that.
+        do {
+            askedNanos = clock.getAsLong();
+            reply = client.ask(place.group(), new Request.Authorise(place.slot()), deadline);
+            authority = ClusterClient.expect(reply.response().answer(), NodeAnswer.Authority.class, deadline);
+        } while (++asks < ATTEMPTS && clock.getAsLong() - askedNanos > authority.remainingNanos()
+                && deadline.elapsedNanos() < deadline.timeoutNanos() / 2);
+        long untilNanos = askedNanos + authority.remainingNanos() - authority.remainingNanos() / DRIFT_PART;
+        long originMicros = reply.response().timeMicros() - askedNanos / 1000;
+        View known = view;
+        longestNanos = Math.max(known != null && known.term == authority.term() ? longestNanos : 0, authority.remainingNanos());
+        try {
+            Session session = client.peers().link(reply.node()).session();
+            boolean isSame = known != null && known.session.equals(session) && known.heap.equals(authority.heap());
+            ReplicaTable table = known != null && isSame ? known.table
+                    : ReplicaTable.open(session, authority.heap(), options, path, client.pacing());
+            replace(new View(session, authority.heap(), table, authority.term(), untilNanos, originMicros));
+        } catch (LeaseException | IllegalStateException e) {
+            LOG.log(Level.DEBUG, () -> what + ": the leader's copy could not be opened", e);
+            replace(null);
+        }
+    }
+
+    private synchronized void discard(View failed, RuntimeException cause) {
+        LOG.log(Level.DEBUG, () -> what + " failed at the leader's copy", cause);
+        View known = view;
+        if (known != null && known.table.equals(failed.table)) {
+            replace(null);
+        }
+    }
+
+    private synchronized void replace(@Nullable View next) {
+        View dropped = isClosed ? next : view;
+        view = isClosed ? null : next;
+        if (dropped != null && (isClosed || next == null || !next.table.equals(dropped.table))) {
+            // Its node may be silent.
+            Threads.virtual("leasehold-detach").start(dropped.table::close);
+        }
+    }
+
+    /// Gives back the leases on the leader's copy.
+    public void close() {
+        View last;
+        synchronized (this) {
+            isClosed = true;
+            last = view;
+            view = null;
+        }
+        if (last != null) {
+            last.table.close();
+        }
+    }
+}

@@ -1,0 +1,331 @@
+package io.leasehold.structures.internal.client.map.replicated;
+
+import com.google.common.hash.Hashing;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.NearCache;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.engine.Intent;
+import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.protocol.map.Action;
+import io.leasehold.structures.internal.protocol.map.EventPage;
+import io.leasehold.structures.internal.protocol.map.Position;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.structures.internal.value.Stored;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Implements a map behind the logs of one or more groups. Thread-safe.
+///
+/// A write that does not depend on the value is one edit. Any other reads the value, decides in the caller, and proposes an edit that
+/// applies only if the value still has those bytes.
+public final class ReplicatedMap<K, V> implements MapStore<K, V> {
+    private static final long BACKOFF_MIN_NANOS = 200_000;
+    private static final long BACKOFF_MAX_NANOS = 20_000_000;
+
+    private final ClusterClient client;
+    private final String what;
+    private final MapCodecs<K, V> codecs;
+    private final MapOptions options;
+    private final boolean hasEvents;
+    private final List<Partition> partitions;
+
+    private record Partition(Place place, ReplicaReader reader, ReplicaEvents events) {
+    }
+
+    /// An operation on one key, and the edit that it has come to.
+    private final class Step {
+        final byte[] key;
+        final Intent<V> intent;
+        @Nullable Edit edit;
+        boolean isDone;
+
+        Step(K key, Intent<V> intent) {
+            MemorySegment stored = intent.storedKey();
+            this.key = stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : encodeKey(key);
+            this.intent = intent;
+            if (isBlind() && intent instanceof Change<V> change) {
+                Edit.Condition condition = change.isEager() ? Edit.Condition.ALWAYS
+                        : change.changesPresent() ? Edit.Condition.PRESENT : Edit.Condition.ABSENT;
+                edit = edit(condition, Edit.NOTHING, change.kind().hasValue(), change.readsValue());
+            }
+        }
+
+        boolean isBlind() {
+            return intent instanceof Change<V> change && change.writes() && !change.isConditional();
+        }
+
+        private Edit edit(Edit.Condition condition, byte[] digest, boolean writes, boolean wantsValue) {
+            return new Edit(key, condition, digest, writes ? Edit.Action.WRITE : Edit.Action.REMOVE, writes ? value() : Edit.NOTHING,
+                    Math.ceilDiv(intent.lifeNanos(), 1000), wantsValue);
+        }
+
+        private byte[] value() {
+            MemorySegment stored = intent.storedValue();
+            return stored != null ? stored.toArray(ValueLayout.JAVA_BYTE)
+                    : encode("value", codecs.values(), intent.value(), Edit.VALUE_BYTES_MAX);
+        }
+
+        void decide(@Nullable MemorySegment value) {
+            Action action = value == null ? intent.absent() : intent.present(value);
+            if (action == Action.KEEP) {
+                end();
+            } else {
+                edit = edit(value == null ? Edit.Condition.ABSENT : Edit.Condition.EQUAL,
+                        value == null ? Edit.NOTHING : Edit.digestOf(value), action == Action.WRITE, false);
+            }
+        }
+
+        void take(NodeAnswer.Outcome outcome) {
+            if (isBlind()) {
+                try {
+                    Action _ = outcome.wasPresent() ? intent.present(MemorySegment.ofArray(outcome.value())) : intent.absent();
+                } catch (RuntimeException e) {
+                    throw outcome.wasMet() ? Change.withoutPrevious(e) : e;
+                }
+            }
+            if (isBlind() || outcome.wasMet()) {
+                end();
+            }
+            edit = null;
+        }
+
+        private void end() {
+            isDone = true;
+            intent.done();
+        }
+    }
+
+    /// @param isOneSided false to read only through the log
+    public ReplicatedMap(ClusterClient client, Structure structure, MapCodecs<K, V> codecs, MapOptions options, AccessPath path,
+            boolean isOneSided) {
+        this.client = client;
+        this.codecs = codecs;
+        this.options = options;
+        String map = "map '" + structure.spec().name() + "'";
+        what = " of " + map;
+        hasEvents = structure.spec().hasEvents();
+        // The partitions share the handle's bounds on its caches.
+        int count = structure.places().size();
+        NearCache followed = hasEvents && options.nearCache() instanceof NearCache.Within(Duration staleness, int entries)
+                ? NearCache.within(staleness, Math.ceilDiv(entries, count)) : NearCache.none();
+        MapOptions each = options.withLocationCacheEntries(options.locationCacheEntries() / count)
+                .withNearCache(followed instanceof NearCache.None ? options.nearCache() : NearCache.none());
+        partitions = structure.places().stream().map(place -> new Partition(place,
+                new ReplicaReader(client, place, map, each, path, isOneSided), new ReplicaEvents(client, place, map, followed, isOneSided)))
+                .toList();
+    }
+
+    private byte[] encodeKey(K key) {
+        return encode("key", codecs.keys(), key, Edit.KEY_BYTES_MAX);
+    }
+
+    private static <T> byte[] encode(String role, Codec<T> codec, T value, int limit) {
+        Edit.checkLength(role, codec.encodedBytes(value), limit);
+        return ArrayCodec.encode(codec, value);
+    }
+
+    private Partition partitionOf(byte[] key) {
+        return partitions.get(partitions.size() == 1 ? 0
+                : Math.floorMod(Hashing.murmur3_32_fixed().hashBytes(key).asInt(), partitions.size()));
+    }
+
+    @Override
+    public MapCodecs<K, V> codecs() {
+        return codecs;
+    }
+
+    @Override
+    public MapOptions options() {
+        return options;
+    }
+
+    @Override
+    public Pacing pacing() {
+        return client.pacing();
+    }
+
+    @Override
+    public boolean hasEvents() {
+        return hasEvents;
+    }
+
+    @Override
+    public int partitions() {
+        return partitions.size();
+    }
+
+    @Override
+    public EventPage events(int partition, Position after) {
+        return partitions.get(partition).events.read(after, true);
+    }
+
+    @Override
+    public void awaitEvents(int partition, Position after) {
+        partitions.get(partition).events.await(after);
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        byte[] bytes = encodeKey(key);
+        Partition partition = partitionOf(bytes);
+        MemorySegment value = partition.events.get(bytes, partition.reader);
+        return value == null ? null : codecs.values().decode(value);
+    }
+
+    @Override
+    public Change<V> run(String operation, K key, Change<V> change) {
+        runAll(operation, List.of(key), i -> change);
+        return change;
+    }
+
+    @Override
+    public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
+        runAll(operation, List.of(key), i -> remapping);
+        return remapping;
+    }
+
+    @Override
+    public void run(Changes<K, V> some) {
+        runAll(some.operation, some.keys.subList(some.from, some.to), i -> some.changes.get(some.from + i));
+    }
+
+    @Override
+    public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
+        runAll(operation, keys, remappings::get);
+    }
+
+    private void runAll(String operation, List<K> keys, IntFunction<Intent<V>> intents) {
+        RetryDeadline deadline = client.begin(operation + what);
+        if (keys.size() == 1) {
+            Step only = new Step(keys.getFirst(), intents.apply(0));
+            runAll(partitionOf(only.key), List.of(only), deadline);
+            return;
+        }
+        // Partitions are equal by identity, since their readers are.
+        Map<Partition, List<Step>> steps = IntStream.range(0, keys.size()).mapToObj(i -> new Step(keys.get(i), intents.apply(i)))
+                .collect(Collectors.groupingBy(step -> partitionOf(step.key)));
+        steps.forEach((partition, some) -> runAll(partition, some, deadline));
+    }
+
+    private void runAll(Partition partition, List<Step> steps, RetryDeadline deadline) {
+        RetryBudget budget = new RetryBudget(deadline);
+        List<Step> open = new ArrayList<>(steps);
+        try {
+            for (int losses = 0;; losses++) {
+                List<Step> undecided = new ArrayList<>(open);
+                undecided.removeIf(step -> step.edit != null);
+                decide(partition, undecided);
+                open.removeIf(step -> step.isDone);
+                propose(partition, open, deadline);
+                open.removeIf(step -> step.isDone);
+                if (open.isEmpty()) {
+                    return;
+                }
+                budget.lostRace();
+                pacing().backOff(losses, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+            }
+        } finally {
+            for (Step step : steps) {
+                if (step.intent.writes()) {
+                    partition.events.noteWrite(step.key);
+                }
+            }
+        }
+    }
+
+    private void decide(Partition partition, List<Step> steps) {
+        if (steps.size() == 1) {
+            steps.getFirst().decide(partition.reader.get(steps.getFirst().key));
+        } else if (!steps.isEmpty()) {
+            List<@Nullable MemorySegment> values = partition.reader.getAll(steps.stream().map(step -> step.key).toList());
+            for (int i = 0; i < steps.size(); i++) {
+                steps.get(i).decide(values.get(i));
+            }
+        }
+    }
+
+    private void propose(Partition partition, List<Step> steps, RetryDeadline deadline) {
+        List<Edit> edits = new ArrayList<>(steps.size());
+        for (Step step : steps) {
+            edits.add(Objects.requireNonNull(step.edit));
+        }
+        int done = 0;
+        while (done < steps.size()) {
+            List<Edit> some = Operation.firstBatch(edits.subList(done, edits.size()), edit -> edit.key().length + edit.value().length);
+            RuntimeException failure = null;
+            // Lost races and the caller's function may have used the time up, and are no reason to leave a proposal in doubt.
+            NodeAnswer.Edited edited = client.run(partition.place, new Operation.Edits(some), NodeAnswer.Edited.class,
+                    deadline.leaving(ClusterClient.ATTEMPT_NANOS));
+            for (NodeAnswer.Outcome outcome : edited.outcomes()) {
+                try {
+                    steps.get(done++).take(outcome);
+                } catch (RuntimeException e) {
+                    failure = MapDriver.joined(failure, e);
+                }
+            }
+            if (failure != null) {
+                throw failure;
+            }
+        }
+    }
+
+    @Override
+    public void clearNearCache() {
+        partitions.forEach(partition -> partition.events.clearNearCache());
+    }
+
+    @Override
+    public long count() {
+        return partitions.stream().mapToLong(partition -> partition.reader.count()).sum();
+    }
+
+    @Override
+    public Supplier<List<MapScan.Found<K, V>>> scan() {
+        Deque<Supplier<List<MapScan.Found<byte[], byte[]>>>> scans =
+                partitions.stream().map(partition -> partition.reader.scan()).collect(Collectors.toCollection(ArrayDeque::new));
+        return () -> {
+            while (!scans.isEmpty()) {
+                List<MapScan.Found<byte[], byte[]>> group = scans.getFirst().get();
+                if (!group.isEmpty()) {
+                    return group.stream().map(found -> new MapScan.Found<>(Stored.read(codecs.keys(), found.key().bytes()),
+                            codecs.values(), found.valueBytes(), found.lifeNanos())).toList();
+                }
+                scans.removeFirst();
+            }
+            return List.of();
+        };
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        partitions.forEach(partition -> partition.reader.close());
+    }
+}

@@ -1,0 +1,302 @@
+package io.leasehold.structures.internal.client.map.store;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.handle.EngineRunner;
+import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.client.handle.Pinned;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.engine.JanitorTimer;
+import io.leasehold.structures.internal.client.map.engine.ManagedCalls;
+import io.leasehold.structures.internal.client.map.engine.ManagedDriver;
+import io.leasehold.structures.internal.client.map.engine.MapEngine;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.engine.ReadReports;
+import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.client.memory.HeapMemory;
+import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.protocol.map.ChangeEvent;
+import io.leasehold.structures.internal.protocol.map.Counts;
+import io.leasehold.structures.internal.protocol.map.EventPage;
+import io.leasehold.structures.internal.protocol.map.KeyCall;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.Position;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Implements a map whose handle changes the entries in remote memory itself, or has the node do the same by calls. Thread-safe.
+public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
+    private static final Duration EVENT_WAIT = Duration.ofSeconds(1);
+    private static final long EVENT_POLL_NANOS = 20_000_000;
+
+    private final EngineRunner<MapEngine<K, V>> calls;
+    private final JanitorTimer<K, V> janitor;
+    private final ReadReports<K, V> reports;
+    /// These are made once, so that reads and batches allocate nothing.
+    private final BiFunction<MapEngine<K, V>, K, @Nullable V> get = this::read;
+    private final BiFunction<MapEngine<K, V>, Changes<K, V>, Changes<K, V>> runBatch = this::run;
+
+    public DirectMap(EngineRunner<MapEngine<K, V>> calls) {
+        this.calls = calls;
+        janitor = new JanitorTimer<>(calls);
+        reports = new ReadReports<>(calls);
+    }
+
+    private ManagedDriver<K, V> managed(MapEngine<K, V> map) {
+        return new ManagedDriver<>(map, reports);
+    }
+
+    public Handle<MapEngine<K, V>> handle() {
+        return calls.handle();
+    }
+
+    private MapContext<K, V> context() {
+        return handle().engine().context();
+    }
+
+    @Override
+    public MapCodecs<K, V> codecs() {
+        return context().codecs();
+    }
+
+    @Override
+    public MapOptions options() {
+        return context().options();
+    }
+
+    @Override
+    public Pacing pacing() {
+        return context().memory();
+    }
+
+    @Override
+    public boolean hasEvents() {
+        return handle().engine().isManaged();
+    }
+
+    @Override
+    public int partitions() {
+        return 1;
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use) {
+        return use.apply(this);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use) {
+        return use.apply(this);
+    }
+
+    @Override
+    public int partitionOf(byte[] key) {
+        return 0;
+    }
+
+    @Override
+    public void configure(CacheSettings stated) {
+        if (!stated.equals(CacheSettings.NONE)) {
+            calls.run(map -> map.configure(stated));
+        }
+    }
+
+    /// See [MapEngine#adopt].
+    public void adopt(MapTraits traits) {
+        calls.run(map -> map.adopt(traits));
+    }
+
+    @Override
+    public void requireCurrentNodes(String obstacle) {
+        handle().engine().requireCurrent(obstacle);
+    }
+
+    @Override
+    public void endLoads() {
+        if (handle().engine().isCache()) {
+            ByteBuffer _ = update("a removal", ManagedCalls.endLoads());
+        }
+    }
+
+    @Override
+    public void clearNearCache() {
+        context().near().clear();
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        return calls.<K, @Nullable V>call(key, get);
+    }
+
+    private @Nullable V read(MapEngine<K, V> map, K key) {
+        return map.isManaged() ? managed(map).get(key) : map.driver().get(key);
+    }
+
+    @Override
+    public Change<V> run(String operation, K key, Change<V> change) {
+        return calls.call(map -> {
+            if (!map.isManaged()) {
+                return map.driver().run(operation, key, change);
+            }
+            managed(map).run(operation, List.of(key), List.of(change));
+            return change;
+        });
+    }
+
+    @Override
+    public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
+        return calls.call(map -> {
+            if (!map.isManaged()) {
+                return map.driver().run(operation, key, remapping);
+            }
+            managed(map).runAll(operation, List.of(key), List.of(remapping));
+            return remapping;
+        });
+    }
+
+    @Override
+    public void run(Changes<K, V> changes) {
+        calls.call(changes, runBatch);
+    }
+
+    private Changes<K, V> run(MapEngine<K, V> map, Changes<K, V> some) {
+        if (map.isManaged()) {
+            managed(map).run(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
+        } else if (some.isLoad) {
+            map.driver().load(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
+        } else {
+            map.driver().runBatch(some.operation, some.keys, some.changes, some.from, some.to);
+        }
+        return some;
+    }
+
+    @Override
+    public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
+        calls.run(map -> {
+            if (map.isManaged()) {
+                managed(map).runAll(operation, keys, remappings);
+            } else {
+                map.driver().runAll(operation, keys, remappings);
+            }
+        });
+    }
+
+    @Override
+    public long count() {
+        janitor.checkSoon();
+        return calls.call(map -> map.context().counters().count(map.context().budget("mappingCount")));
+    }
+
+    @Override
+    public Supplier<List<MapScan.Found<K, V>>> scan() {
+        Pinned<MapEngine<K, V>> map = new Pinned<>(calls);
+        Map<MapRoot, MapScan<K, V>> scans = HashMap.newHashMap(1);
+        // The first step may re-create the map, whose shape may then be another.
+        return () -> map.call(engine -> scans.computeIfAbsent(engine.context().root(), _ -> new MapScan<>(engine.context()))
+                .next(engine.context().memory()));
+    }
+
+    /// A listener reads again and again. That must not keep a handle that has once written from giving its memory and leases back.
+    EventPage events(Position after) {
+        Function<MapEngine<K, V>, EventPage> read = map -> {
+            Preconditions.checkArgument(map.isManaged(), "'%s' was created again, without events", map.context().name());
+            return map.managedCalls().events(after, true);
+        };
+        try {
+            return handle().recurring(read);
+        } catch (NodeUnavailableException | LeaseExpiredException | NoSuchNameException _) {
+            // This waits for the node, or creates a cache again.
+            return calls.call(read);
+        }
+    }
+
+    /// Returns whether the log has grown. The next read of it reports a failure.
+    boolean awaitEvents(Position after) {
+        MapContext<K, V> context = context();
+        CompletableFuture<Boolean> change = ((HeapMemory) context.memory())
+                .awaitChange(Map.of(context.root().eventsAddress(), after.sequence()), EVENT_WAIT);
+        if (change == null || change.handle((_, failure) -> failure != null).join()) {
+            pacing().pause(EVENT_POLL_NANOS);
+            return false;
+        }
+        return change.join();
+    }
+
+    /// The statistics of a cache, with this handle's reads so far.
+    public Counts counts() {
+        reports.flush();
+        return calls.call(map -> map.managedCalls().counts());
+    }
+
+    private ByteBuffer update(String operation, ByteBuffer request) {
+        return calls.call(map -> map.update(operation, request));
+    }
+
+    /// Has the node run the first of some calls, one at least, and returns a reply for each that it has run.
+    public List<KeyCall.Reply> run(String operation, List<KeyCall> some) {
+        return calls.call(map -> {
+            try {
+                return ManagedCalls.run(some, map.link().isCurrent(), request -> map.update(operation, request));
+            } finally {
+                MapContext<K, V> context = map.context();
+                for (int i = 0; context.near().isOn() && i < some.size(); i++) {
+                    if (some.get(i).mayChangeEntry()) {
+                        context.near().invalidate(context.hasher().hashBytesToLong(some.get(i).key()));
+                    }
+                }
+            }
+        });
+    }
+
+    /// Returns the entries of a scan with the time that they would live if they were read all the while.
+    public List<MapScan.Found<K, V>> withDeadlines(List<MapScan.Found<K, V>> group) {
+        return calls.call(map -> {
+            if (!map.isCache() || !map.link().isCurrent() || group.isEmpty()) {
+                return group;
+            }
+            long[] lives = map.managedCalls().lives(group.stream().map(found -> found.key().bytes().toArray(ValueLayout.JAVA_BYTE))
+                    .mapToLong(map.context().hasher()::hashBytesToLong).toArray());
+            return IntStream.range(0, lives.length).mapToObj(i -> lives[i] < 0 ? group.get(i) : group.get(i).living(lives[i])).toList();
+        });
+    }
+
+    /// Gives the entry of a cache another time to live, and returns whether there is one.
+    public boolean retime(byte[] key, long lifeNanos) {
+        try {
+            ByteBuffer request = ManagedCalls.onKey(ManagedProtocol.RETIME, lifeNanos, key, ChangeEvent.NONE);
+            return update("expire", request).get() == ManagedProtocol.PRESENT;
+        } finally {
+            context().expiry().note();
+            context().near().invalidate(context().hasher().hashBytesToLong(key));
+        }
+    }
+
+    public void stopJanitor() {
+        janitor.close();
+    }
+
+    @Override
+    public void close() {
+        reports.flush();
+        janitor.close();
+        calls.close();
+    }
+}

@@ -1,0 +1,78 @@
+package io.leasehold.structures.internal.client.map.store;
+
+import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.events.EventSource;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Hides where a map's entries are: in the memory that the handle changes itself, or behind a replicated log. Thread-safe.
+public interface MapStore<K, V> extends Share.Store, EventSource {
+    MapCodecs<K, V> codecs();
+
+    MapOptions options();
+
+    Pacing pacing();
+
+    boolean hasEvents();
+
+    @Nullable V get(K key);
+
+    /// Carries out one operation.
+    ///
+    /// @param operation names it in messages
+    Change<V> run(String operation, K key, Change<V> change);
+
+    /// As [#run(String, Object, Change)].
+    Remapping<V> run(String operation, K key, Remapping<V> remapping);
+
+    /// Carries out changes together, in any order.
+    void run(Changes<K, V> changes);
+
+    /// Carries out up to `MapDriver.BATCH_KEYS` remappings together, in any order.
+    void runAll(String operation, List<K> keys, List<Remapping<V>> remappings);
+
+    long count();
+
+    /// Keeps the loads of a cache that are under way from being stored.
+    default void endLoads() {
+    }
+
+    /// Forgets all that the near cache has, and what the reads that are under way would add.
+    void clearNearCache();
+
+    /// Starts a scan, and returns the source of its groups; an empty one is the last.
+    Supplier<List<MapScan.Found<K, V>>> scan();
+
+    /// The changes of a batch from `from` to before `to`. A batch reuses this object, so that it allocates nothing.
+    final class Changes<K, V> {
+        public final List<K> keys = new ArrayList<>();
+        public final List<Change<V>> changes = new ArrayList<>();
+        public String operation = "";
+        public int from;
+        public int to;
+        /// Whether there may be more than `MapDriver.BATCH_KEYS`, of which a failure may leave any undone.
+        public boolean isLoad;
+
+        public Changes() {
+        }
+
+        public Changes(String operation, boolean isLoad) {
+            this.operation = operation;
+            this.isLoad = isLoad;
+        }
+
+        public void add(K key, Change<V> change) {
+            keys.add(key);
+            changes.add(change);
+            to++;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.leasehold.structures.internal.client.map.store;
+
+import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.protocol.map.EventPage;
+import io.leasehold.structures.internal.protocol.map.Position;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Represents a map whose partitions, one or more, are each a [DirectMap]. Thread-safe.
+public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
+    <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use);
+
+    /// As [#onPartition], for that of an encoded key.
+    <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use);
+
+    int partitionOf(byte[] key);
+
+    /// Sets what is stated of a cache, unless the principal may only read it.
+    void configure(CacheSettings stated);
+
+    /// Throws [IllegalArgumentException] if a node that responds is of 0.3.0.
+    ///
+    /// @param obstacle follows the name in the message
+    void requireCurrentNodes(String obstacle);
+
+    @Override
+    default EventPage events(int partition, Position after) {
+        return onPartition(partition, map -> map.events(after));
+    }
+
+    @Override
+    default void awaitEvents(int partition, Position after) {
+        boolean _ = onPartition(partition, map -> map.awaitEvents(after));
+    }
+}

@@ -1,0 +1,137 @@
+package io.leasehold.structures.internal.client.queue;
+
+import io.leasehold.structures.internal.client.handle.EngineRunner;
+import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/// Implements a queue whose handle changes the slots in remote memory itself, or has the node do the same by calls. Thread-safe.
+public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeout) implements QueueStore<E> {
+    @Override
+    public QueueShape shape() {
+        return calls.handle().engine().shape();
+    }
+
+    @Override
+    public int capacity() {
+        return calls.call(QueueEngine::capacity);
+    }
+
+    @Override
+    public void configure(String name, QueueShape.Wanted wanted) {
+        calls.run(queue -> queue.configure(name, wanted));
+    }
+
+    @Override
+    public Pacing pacing() {
+        return calls.handle().engine().memory();
+    }
+
+    @Override
+    public Blocking consumers() {
+        return Blocking.forElements(calls);
+    }
+
+    @Override
+    public Blocking producers() {
+        return Blocking.forRoom(calls, timeout);
+    }
+
+    @Override
+    public boolean put(List<E> elements, AtomicInteger published, boolean waits) {
+        return calls.onHandle(handle -> handle.call(waits, queue -> queue.put(elements, published)));
+    }
+
+    @Override
+    public Taker<E> taker() {
+        return new Taker<>() {
+            // Once a call has elements, it must not move on to a re-created queue.
+            private @Nullable Handle<QueueEngine<E>> source;
+
+            @Override
+            public boolean take(int most, boolean waits, List<Taken<E>> harvest) {
+                return Objects.<EngineRunner<QueueEngine<E>>>requireNonNullElse(source, calls).onHandle(handle -> {
+                    try {
+                        return handle.call(waits, queue -> queue.take(most, harvest));
+                    } finally {
+                        source = harvest.isEmpty() ? source : handle;
+                    }
+                });
+            }
+
+            @Override
+            public Claim claimOn(Taken<E> element) {
+                return new SlotClaim<>(Objects.requireNonNull(source), element.inQueue());
+            }
+
+            @Override
+            public void acknowledge(List<Taken<E>> elements) {
+                Objects.requireNonNull(source).run(queue -> queue.scan().takeAll(elements.stream().map(Taken::inQueue).toList()));
+            }
+        };
+    }
+
+    private static final class SlotClaim<E> implements Claim {
+        private final Handle<QueueEngine<E>> queue;
+        private ElementPlace place;
+
+        SlotClaim(Handle<QueueEngine<E>> queue, ElementPlace place) {
+            this.queue = queue;
+            this.place = place;
+        }
+
+        @Override
+        public boolean acknowledge() {
+            return change(QueueSlot.TAKEN);
+        }
+
+        @Override
+        public boolean release() {
+            return change(QueueSlot.RELEASED);
+        }
+
+        @Override
+        public boolean renew() {
+            return change(QueueSlot.CLAIMED);
+        }
+
+        private boolean change(int state) {
+            long hold = QueueSlot.hold(state, 1, queue.engine().nextTag());
+            boolean isMine = queue.call(engine -> engine.change(place, hold));
+            place = isMine ? place.heldBy(hold) : place;
+            return isMine;
+        }
+    }
+
+    @Override
+    public @Nullable E peek() {
+        return calls.call(queue -> queue.scan().peek());
+    }
+
+    @Override
+    public long count() {
+        return calls.call(queue -> queue.scan().count());
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return calls.call(queue -> queue.scan().isEmpty());
+    }
+
+    @Override
+    public Cursor<E> cursor(boolean withClaimed) {
+        return new QueueIterator<>(calls, withClaimed);
+    }
+
+    @Override
+    public void close() {
+        calls.close();
+    }
+}

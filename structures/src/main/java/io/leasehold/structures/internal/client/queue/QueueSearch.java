@@ -1,0 +1,66 @@
+package io.leasehold.structures.internal.client.queue;
+
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.value.Equality;
+import io.leasehold.structures.internal.value.Stored;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+
+/// Finds and removes elements anywhere in a queue, including those that the handle took and could not deliver. Thread-safe.
+public final class QueueSearch<E> {
+    private final QueueStore<E> store;
+    private final Collection<E> undelivered;
+    private final Equality<E> equality;
+
+    /// @param undelivered a concurrent collection whose elements come before those in remote memory
+    public QueueSearch(QueueStore<E> store, Collection<E> undelivered, Codec<E> codec) {
+        this.store = store;
+        this.undelivered = undelivered;
+        equality = new Equality<>(codec);
+    }
+
+    public boolean contains(Object element) {
+        Predicate<Stored<E>> isEqual = equality.to(element);
+        boolean isFound = undelivered.stream().map(this::stored).anyMatch(isEqual);
+        QueueStore.Cursor<E> waiting = store.cursor();
+        while (!isFound && waiting.hasNext()) {
+            isFound = isEqual.test(waiting.nextStored());
+        }
+        return isFound;
+    }
+
+    public boolean removeFirst(Object element) {
+        return remove(equality.to(element), 1);
+    }
+
+    public boolean removeIf(Predicate<? super E> filter) {
+        return remove(element -> filter.test(element.value()), Long.MAX_VALUE);
+    }
+
+    public boolean removeAll(Collection<?> unwanted) {
+        return remove(equality.in(unwanted), Long.MAX_VALUE);
+    }
+
+    public boolean retainAll(Collection<?> wanted) {
+        return remove(equality.in(wanted).negate(), Long.MAX_VALUE);
+    }
+
+    /// Returns whether this call removed any element; one that a consumer took first does not count.
+    private boolean remove(Predicate<Stored<E>> filter, long limit) {
+        return BulkChange.run(bulk -> {
+            for (E element : List.copyOf(undelivered)) {
+                bulk.note(bulk.count() < limit && filter.test(stored(element)) && undelivered.remove(element));
+            }
+            QueueStore.Cursor<E> waiting = store.cursor();
+            while (bulk.count() < limit && waiting.hasNext()) {
+                bulk.note(filter.test(waiting.nextStored()) && waiting.removeLast());
+            }
+        }) > 0;
+    }
+
+    private Stored<E> stored(E element) {
+        return Stored.encode(equality.codec(), element);
+    }
+}

@@ -1,0 +1,61 @@
+package io.leasehold.structures.internal.client.sorted;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.ObjectOperationException;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.protocol.replication.Edit;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
+import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.structures.internal.value.EvolvingCodec;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// Keeps a priority queue or a graph of evolving records to one release's shape. Bytes decide there whether two elements are the same, so
+/// a release with other components would not find the elements of the first.
+public final class ElementShape {
+    private static final int SAMPLE_ELEMENTS = 64;
+
+    private ElementShape() {
+    }
+
+    /// Throws [IllegalArgumentException] if the structure has had another shape, and otherwise has it store this one.
+    ///
+    /// @param verb asks for some elements, since a structure that 0.3.0 has filled has no digest to go by
+    public static <E, V> void require(ObjectStore store, Codec<E> codec, ObjectType<?, KeyedOperation<V>, SortedResult> type, V verb) {
+        if (!(codec instanceof EvolvingCodec evolving)) {
+            return;
+        }
+        long digest = store.settings().read(true).capacity();
+        byte[] sample = ArrayCodec.encode(type.operations(), new KeyedOperation<>(verb, Edit.NOTHING, Edit.NOTHING, SAMPLE_ELEMENTS));
+        boolean fits = digest != 0 || elementsOf(store, sample).allMatch(bytes -> isOfShape(codec, bytes));
+        if (digest == 0 && fits) {
+            digest = store.settings().offer(new Operation.Configure(evolving.shapeDigest(), 0, 0)).capacity();
+        }
+        Preconditions.checkArgument(fits && (digest == 0 || digest == evolving.shapeDigest()), "'%s' holds records of '%s' with other"
+                + " components, and this release would not find them. Copy them into a new structure, or use an id for an element",
+                store.structure().spec().name(), codec.name());
+    }
+
+    private static Stream<byte[]> elementsOf(ObjectStore store, byte[] query) {
+        try {
+            return ArrayCodec.decode(SortedResult.CODEC, store.apply("opening '" + store.structure().spec().name() + "'", query, true))
+                    .entries().stream().map(Map.Entry::getKey);
+        } catch (ObjectOperationException _) {
+            // A leader of 0.3.0 tells no vertices.
+            return Stream.of();
+        }
+    }
+
+    private static <E> boolean isOfShape(Codec<E> codec, byte[] bytes) {
+        try {
+            return Arrays.equals(ArrayCodec.encode(codec, ArrayCodec.decode(codec, bytes)), bytes);
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.leasehold.structures.internal.client.sorted;
+
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.StructureType;
+import io.leasehold.structures.internal.object.FencedMapType;
+import io.leasehold.structures.internal.object.GraphType;
+import io.leasehold.structures.internal.object.PriorityQueueType;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import java.util.Optional;
+
+/// Recognises a kind of structure that the catalogue and a dump take for an object, because 0.2.0 can read neither with a further
+/// [Spec.Kind].
+///
+/// @param typeName that of its [LibraryType]
+public record ObjectKind(String name, String typeName) implements StructureType {
+    public static final ObjectKind PRIORITY_QUEUE = new ObjectKind("priority-queue", PriorityQueueType.NAME);
+    public static final ObjectKind GRAPH = new ObjectKind("graph", GraphType.NAME);
+    public static final ObjectKind ARENA = new ObjectKind("replicated-arena", FencedMapType.NAME);
+
+    /// Describes one that has `KeyedOperation`s.
+    public Description withKeys(String structure, Codec<?> keys) {
+        return Description.of(this, structure, typeName, Spec.KEYED_OPERATIONS, keys.name());
+    }
+
+    @Override
+    public Optional<Spec.Kind> replicatedAs() {
+        return Optional.of(Spec.Kind.OBJECT);
+    }
+
+    @Override
+    public Optional<Description> recognise(Spec spec) {
+        return StructureType.super.recognise(spec).filter(found -> found.codecs().getFirst().equals(typeName));
+    }
+}

@@ -1,0 +1,230 @@
+package io.leasehold.structures.internal.client.type;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.handle.AttachmentFactory;
+import io.leasehold.structures.internal.client.handle.Engine;
+import io.leasehold.structures.internal.client.handle.EngineRunner;
+import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.client.handle.Recreating;
+import io.leasehold.structures.internal.client.handle.Replaceable;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.memory.LeaseTerms;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/// Opens, recognises and destroys the structures that live in heaps. A kind opens and destroys its own structures, and no others.
+public record Heaps(Opener opener) {
+    private static final String FOREIGN = "heap of another use";
+
+    /// How a handle works in a heap.
+    ///
+    /// @param rootBytes the length of a new root at the nodes of a session; one that exists may be shorter
+    /// @param engine reads or creates the root
+    public record Use<E extends Engine<E>, S extends Share.Store>(Protection protection, ToLongFunction<Session> rootBytes,
+            Function<Memory, E> engine, Function<EngineRunner<E>, S> store) implements Opener.Unreplicated<S> {
+        @Override
+        public Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options) {
+            return heaps.open(wanted, settings, options, this);
+        }
+    }
+
+    /// Opens the structure, or creates it.
+    ///
+    /// @param options see [Opener#open]
+    <E extends Engine<E>, S extends Share.Store> Share<S> open(Description wanted, HandleSettings settings, List<?> options,
+            Use<E, S> use) {
+        TimeLimit timeout = settings.timeout();
+        Function<RemoteHeap, Handle<E>> attach = heap -> attach(wanted, timeout, use, heap);
+        return onHeap(wanted, timeout, use, heap -> opener.shares().of(List.of(heap, wanted, settings, options), wanted.name(), () -> {
+            Handle<E> first = attach.apply(heap);
+            return use.store.apply(!settings.recreates() ? first : new Recreating<>(new Replaceable<>(first, (gone, cause) -> {
+                discard(wanted.name(), timeout, gone.heapName(), cause);
+                Handle<E> next = onHeapAgain(wanted, timeout, use, attach);
+                gone.abandon();
+                return next;
+            })));
+        }));
+    }
+
+    public <E extends Engine<E>> Handle<E> attach(Description wanted, TimeLimit timeout, Use<E, ?> use, RemoteHeap heap) {
+        try {
+            AttachmentFactory origin = new AttachmentFactory(opener.session(), heap, use.protection, rootOf(wanted).terms(),
+                    opener.pacing());
+            return Handle.open(wanted.name(), origin, timeout, use.engine);
+        } catch (IllegalArgumentException | AccessDeniedException e) {
+            recognise(wanted.name(), heap).ifPresent(wanted::require);
+            throw e;
+        }
+    }
+
+    /// Applies `step` to the heap. If another client destroys that meanwhile, this starts over.
+    public <T> T onHeap(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
+        Retry.Policy policy = (failure, deadline) -> failure instanceof LeaseConflictException
+                ? failure.getCause() instanceof NoSuchNameException : Retry.REPEATABLE.retries(failure, deadline);
+        return opener.connected("opening '" + wanted.name() + "'", timeout, policy, now -> {
+            if (!opener.creates()) {
+                return step.apply(now.openHeap(wanted.name()));
+            }
+            try {
+                return step.apply(openHeap(now, wanted, use.rootBytes.applyAsLong(now)));
+            } catch (NoSuchNameException e) {
+                throw LeaseConflictException.of("other clients keep destroying it", e);
+            }
+        });
+    }
+
+    /// As [#onHeap], for a handle whose structure is gone. A replicated one that has taken the name would hide the new one from all others.
+    public <T> T onHeapAgain(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
+        if (opener.replication(timeout).flatMap(catalogue -> catalogue.find(wanted.name())).isPresent()) {
+            throw NoSuchNameException.of("'" + wanted.name() + "' is gone, and its name is that of a replicated structure now; open that"
+                    + " without recreateIfLost", null);
+        }
+        return onHeap(wanted, timeout, use, step);
+    }
+
+    private RemoteHeap openHeap(Session now, Description wanted, long rootBytes) {
+        try {
+            return now.openHeap(wanted.name(), rootBytes + trailerBytes());
+        } catch (NoSuchNameException _) {
+            RemoteHeap shorter = now.openHeap(wanted.name());
+            if (shorter.rootBytes() - trailerBytes() < rootOf(wanted).bytes().lowerEndpoint()) {
+                wanted.requireKind(typeOf(shorter, header(shorter)).map(HeapType::noun).orElse(FOREIGN), "");
+            }
+            return shorter;
+        }
+    }
+
+    private static HeapType.Root rootOf(Description wanted) {
+        return ((HeapType) wanted.type()).root();
+    }
+
+    /// Destroys what is left of a cluster's structure that has lost a node, unless the name means another one by now.
+    public void discard(String name, TimeLimit timeout, String heapName, LeaseException cause) {
+        try {
+            if (cause instanceof NodeRestartedException && opener.session().isOfCluster()) {
+                opener.destroying(name, timeout, now -> now.destroyHeap(name, heap -> {
+                    if (!heap.name().equals(heapName)) {
+                        throw new CancellationException();
+                    }
+                }));
+            }
+        } catch (NoSuchNameException | CancellationException _) {
+            // Another client was faster.
+        }
+    }
+
+    /// Destroys the structure `name`, also if it is damaged or of another format version.
+    ///
+    /// @throws IllegalArgumentException if it is of another kind
+    void destroy(HeapType type, String name) {
+        opener.destroying(name, TimeLimit.DEFAULT, now -> now.destroyHeap(name, heap -> {
+            MemorySegment header = header(heap);
+            String found = typeOf(heap, header).map(HeapType::noun).orElse(firstWord(header) == 0 ? FOREIGN : type.noun());
+            Description.of(type, name).requireKind(found, "; nothing was destroyed");
+        }));
+    }
+
+    /// Describes the structure in a heap, unless it is unfinished, damaged, or only a part of a cluster's.
+    public Optional<Description> recognise(String name, RemoteHeap heap) {
+        if (!opener.session().isOfCluster() && ReservedNames.ownerOf(name).isPresent()) {
+            return Optional.empty();
+        }
+        MemorySegment header = header(heap);
+        // A program may choose a name like that of a part, but only a cluster's root has a trailer.
+        boolean mayBePart = !opener.session().isOfCluster() && ReservedNames.isLikePart(name);
+        try {
+            return typeOf(heap, header).filter(type -> firstWord(header) != 0 && !(mayBePart && heap.rootBytes() > type.newRootBytes()))
+                    .map(type -> type.describe(name, header));
+        } catch (IllegalArgumentException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// Passes on the finished heaps of a kind at one node, also parts of a cluster's structures, with the names that programs use.
+    public void forEachOf(HeapType type, BiConsumer<String, RemoteHeap> action) {
+        Session now = opener.session().successor(Duration.ZERO);
+        for (NameEntry entry : now.names()) {
+            try {
+                if (entry.kind() == AccessPolicy.Kind.HEAP && !ReservedNames.isInternal(entry)) {
+                    RemoteHeap heap = now.openHeap(entry.name());
+                    if (type.claims(header(heap), 0)) {
+                        action.accept(ReservedNames.withoutSuffixes(entry.name()), heap);
+                    }
+                }
+            } catch (NoSuchNameException | IllegalArgumentException _) {
+                // It was destroyed meanwhile, or is damaged.
+            }
+        }
+    }
+
+    /// Applies one step to the structure in a heap. Unlike opening its name, that cannot create one.
+    public <E extends Engine<E>, T> T once(HeapType type, RemoteHeap heap, Function<Memory, E> engine, Function<E, T> step) {
+        AttachmentFactory origin = new AttachmentFactory(opener.session(), heap, Protection.STRUCTURE, type.root().terms(),
+                opener.pacing());
+        Handle<E> handle = Handle.open(heap.name(), origin, TimeLimit.DEFAULT, engine);
+        try {
+            return handle.call(false, step);
+        } finally {
+            handle.close();
+        }
+    }
+
+    private Optional<HeapType> typeOf(RemoteHeap heap, MemorySegment header) {
+        return opener.types().stream().filter(HeapType.class::isInstance).map(HeapType.class::cast)
+                .filter(type -> type.claims(header, heap.rootBytes() - trailerBytes())).findFirst();
+    }
+
+    private static long firstWord(MemorySegment header) {
+        return header.get(ValueLayout.JAVA_LONG_UNALIGNED, 0);
+    }
+
+    /// The first bytes of a root. Its first word is read first, since a creator writes that last.
+    public MemorySegment header(RemoteHeap heap) {
+        int bytes = (int) Math.min(heap.rootBytes(), HeapType.HEADER_BYTES);
+        LeaseTerms terms = LeaseTerms.PASSING;
+        MemorySegment root = MemorySegment.ofArray(new byte[HeapType.HEADER_BYTES]);
+        RetryBudget budget = TimeLimit.DEFAULT.budget(opener.pacing(), "examining '" + heap.name() + "'");
+        while (true) {
+            Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), terms.term(), terms.chunkLife());
+            try (lease) {
+                lease.read(0, root.asSlice(0, Math.min(bytes, Long.BYTES)));
+                if (bytes > Long.BYTES) {
+                    lease.read(Long.BYTES, root.asSlice(Long.BYTES, bytes - Long.BYTES));
+                }
+                return root;
+            } catch (LeaseExpiredException | AccessDeniedException e) {
+                // This client was paused, or another one has destroyed the heap. The next grant tells which.
+                budget.retry("read the root", e);
+            }
+        }
+    }
+
+    private long trailerBytes() {
+        return opener.session().isOfCluster() ? Memory.EPOCHS_BYTES : 0;
+    }
+}

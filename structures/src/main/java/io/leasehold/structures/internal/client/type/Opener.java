@@ -1,0 +1,186 @@
+package io.leasehold.structures.internal.client.type;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Opens the structures behind a client's names. A replicated structure comes before an unreplicated one. Thread-safe.
+///
+/// @param connection always returns the same session, which it may have to connect first
+/// @param joinsCluster whether a session with one member of a cluster leads to that cluster's names too
+/// @param creates whether opening a name that is free makes the structure
+public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster,
+        boolean creates) {
+    /// How a kind opens a structure that has no replicas.
+    public interface Unreplicated<S extends Share.Store> {
+        Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
+    }
+
+    public Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types) {
+        this(connection, pacing, types, new Share.Table(), false, true);
+    }
+
+    public Opener joiningCluster() {
+        return new Opener(connection, pacing, types, shares, true, creates);
+    }
+
+    public Opener existingOnly() {
+        return new Opener(connection, pacing, types, new Share.Table(), joinsCluster, false);
+    }
+
+    private boolean mayJoin() {
+        return joinsCluster && !session().isOfCluster();
+    }
+
+    /// The way to the names of the cluster, if the client has named only one of its members.
+    public Optional<Opener> cluster() {
+        return cluster("looking for the node's cluster", TimeLimit.DEFAULT);
+    }
+
+    /// A node may join a cluster at any time, so this asks one that has had no peers so far, and waits for it.
+    private Optional<Opener> cluster(String what, TimeLimit timeout) {
+        if (!mayJoin() || !new Retry(what, timeout, pacing).run(Retry.REPEATABLE, session()::hasPeers)) {
+            return Optional.empty();
+        }
+        Session all = session().cluster();
+        return Optional.of(new Opener(() -> all, pacing, types, shares, false, creates));
+    }
+
+    /// The way to an unreplicated name. What a member has under its own names comes first, and all else belongs to its cluster.
+    public Opener home(AccessPolicy.Kind kind, String name, TimeLimit timeout) {
+        return cluster("opening '" + name + "'", timeout).filter(all -> {
+            try {
+                // The member's own structure must not seem to be gone just because its connection broke.
+                Retry.Policy policy = (failure, deadline) -> Retry.REPEATABLE.retries(failure, deadline)
+                        && all.session().nodes().containsAll(session().nodes()) && !has(all.session().successor(Duration.ZERO), kind, name);
+                return !connected("looking '" + name + "' up", timeout, policy, now -> has(now, kind, name));
+            } catch (NodeUnavailableException _) {
+                return true;
+            }
+        }).orElse(this);
+    }
+
+    public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
+        try {
+            Object _ = kind == AccessPolicy.Kind.HEAP ? now.openHeap(name) : now.open(name);
+            return true;
+        } catch (NoSuchNameException _) {
+            return false;
+        }
+    }
+
+    /// A member announces the others a moment after the catalogue has them, and until then seems to be alone.
+    private void awaitRoster(Layout layout, TimeLimit timeout) {
+        if (mayJoin() && layout.members().stream().filter(Layout.Member::isActive).count() > 1 && cluster().isEmpty()) {
+            connected("finding the members", timeout, Retry.REPEATABLE, now -> {
+                if (cluster().isEmpty() && now.cluster().roster().offersMoves(now.nodes().getFirst())) {
+                    throw NodeUnavailableException.of("the node has not heard of the others yet", null);
+                }
+                return now;
+            });
+        }
+    }
+
+    public Session session() {
+        return connection.get();
+    }
+
+    public Heaps heaps() {
+        return new Heaps(this);
+    }
+
+    /// The catalogue, if the nodes are durable.
+    public Optional<Replication> replication(TimeLimit timeout) {
+        return Optional.of(session()).filter(Session::isDurable).map(own -> new Replication(own, ClusterClient.of(own, timeout, pacing)));
+    }
+
+    /// Opens a structure, or creates it. It always looks the name up, since another client may have destroyed what is open here.
+    ///
+    /// @param options all else on which the store depends; handles share one only if these are equal
+    /// @param plain `null` if the kind is always replicated
+    public <S extends Share.Store> Share<S> open(Description wanted, HandleSettings settings, List<?> options,
+            BiFunction<ClusterClient, Structure, S> replicated, @Nullable Unreplicated<S> plain) {
+        String name = wanted.name();
+        int replicas = settings.replicas();
+        Preconditions.checkArgument(replicas == 0 || session().isDurable(), "'%s' needs %s durable nodes, and the client's node is not"
+                + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
+        Replication catalogue = replication(settings.timeout()).orElse(null);
+        Structure found = catalogue == null ? null
+                : (settings.recreates() || !creates ? catalogue.find(name) : catalogue.open(wanted, settings)).orElse(null);
+        if (found != null) {
+            wanted.require(recognise(found.spec()));
+        }
+        Preconditions.checkArgument(!settings.recreates() || (found == null && replicas == 0),
+                "recreateIfLost is for unreplicated structures");
+        if (catalogue != null && found != null) {
+            Preconditions.checkArgument(replicas == 0 || replicas == found.replicas(), "'%s' was created with %s replicas, not %s", name,
+                    found.replicas(), replicas);
+            return shares.of(List.of(catalogue.client().peers().cluster(), found, wanted, settings, options), name,
+                    () -> replicated.apply(catalogue.client().boundTo(found), found));
+        }
+        if (plain == null || replicas > 0) {
+            throw NoSuchNameException.of(noReplicated(wanted.type(), name) + (creates ? "; replicas(…) creates it" : ""), null);
+        }
+        if (catalogue != null) {
+            awaitRoster(catalogue.client().peers().layout(), settings.timeout());
+        }
+        return plain.open(home(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
+    }
+
+    public Description recognise(Spec spec) {
+        return types.stream().flatMap(type -> type.recognise(spec).stream()).findFirst().orElseThrow();
+    }
+
+    /// Destroys the replicated structure `name`, or else the one in the heap of that name.
+    public void destroy(StructureType type, String name) {
+        if (type.replicatedAs().equals(Optional.of(Spec.Kind.OBJECT))) {
+            // The catalogue takes several kinds for objects, and would destroy any of them.
+            replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(found -> recognise(found.spec()).type().noun())
+                    .ifPresent(found -> Description.of(type, name).requireKind(found, "; nothing was destroyed"));
+        }
+        if (Spec.isName(name) && type.replicatedAs()
+                .flatMap(kind -> replication(TimeLimit.DEFAULT).map(catalogue -> catalogue.destroy(kind, name))).orElse(false)) {
+            return;
+        }
+        if (!(type instanceof HeapType)) {
+            throw NoSuchNameException.of(noReplicated(type, name), null);
+        }
+        type.destroy(home(AccessPolicy.Kind.HEAP, name, TimeLimit.DEFAULT), name);
+    }
+
+    private static String noReplicated(StructureType type, String name) {
+        return "there is no replicated " + type.noun() + " '" + name + "'";
+    }
+
+    /// Applies `step` to a session that is open, and waits for one up to `timeout`.
+    public <T> T connected(String what, TimeLimit timeout, Retry.Policy policy, Function<Session, T> step) {
+        Session own = session();
+        return new Retry(what, timeout, pacing).run(policy, () -> step.apply(own.successor(Duration.ZERO)));
+    }
+
+    /// As [#connected], for a step that must not meet a later structure of the same name.
+    public void destroying(String name, TimeLimit timeout, Consumer<Session> step) {
+        connected("destroying '" + name + "'", timeout, Retry.AT_MOST_ONCE, now -> {
+            step.accept(now);
+            return now;
+        });
+    }
+}

@@ -1,2 +1,0 @@
-/// The stored format and the operations of `RemoteAtomicLong`.
-package io.leasehold.structures.internal.counter;

@@ -1,0 +1,55 @@
+package io.leasehold.structures.internal.format.map;
+
+import com.google.common.math.LongMath;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
+import io.leasehold.structures.internal.memory.Memory;
+import java.lang.foreign.MemorySegment;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Writes the empty subtables of a new map.
+final class FirstSubtables {
+    /// Subtables split at a load of about 0.9, and keys do not spread evenly.
+    private static final double LOAD = 0.75;
+    /// One WRITE, and hence one lease, covers subtables of up to so many bytes.
+    private static final int WRITE_BYTES = 128 << 10;
+
+    private FirstSubtables() {
+    }
+
+    /// The depth of a directory whose subtables hold `entries` without a split.
+    static int depthFor(long entries, SubtableShape shape) {
+        return LongMath.log2(Math.max(1, (long) Math.ceil(entries / (LOAD * shape.slots()))), RoundingMode.CEILING);
+    }
+
+    /// Writes `2^depth` subtables, and returns the entries of their directory. If the node lacks the memory, it keeps none.
+    static MemorySegment write(Memory memory, Access access, SubtableShape shape, int depth) {
+        int count = 1 << depth;
+        int together = Math.clamp(Integer.highestOneBit(WRITE_BYTES / shape.bytes()), 1, count);
+        int bytes = together * shape.bytes();
+        MemorySegment directory = MemorySegment.ofArray(new long[count]);
+        MemorySegment image = MemorySegment.ofArray(new byte[bytes]);
+        List<Long> blocks = new ArrayList<>();
+        try {
+            for (int first = 0; first < count; first += together) {
+                long block = memory.allocate(HeapKind.INDEX, bytes);
+                blocks.add(block);
+                for (int i = 0; i < together; i++) {
+                    directory.setAtIndex(LittleEndian.LONG, (long) first + i, MapRoot.entry(depth, block + (long) i * shape.bytes()));
+                    for (int word = 0; word < shape.words(); word += SubtableShape.BUCKET_WORDS) {
+                        image.setAtIndex(LittleEndian.LONG, (long) i * shape.words() + word, HeaderWord.live(depth, (long) first + i));
+                    }
+                }
+                access.writeNow(block, image);
+            }
+            return directory;
+        } catch (CapacityException e) {
+            blocks.forEach(block -> memory.abandon(HeapKind.INDEX, block, bytes));
+            throw e;
+        }
+    }
+}

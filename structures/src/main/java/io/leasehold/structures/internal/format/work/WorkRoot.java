@@ -1,0 +1,74 @@
+package io.leasehold.structures.internal.format.work;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.Exclusive;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/// Lays out the root of an unreplicated work queue, whose jobs are on the node's Java heap.
+///
+/// ```
+/// root = format:64 | live:64 | dead:64 | length:i32 shape | zero up to 192 bytes        the three words are little-endian
+/// ```
+///
+/// The engine keeps `WorkState.readyMicros` of its two lines in `live` and `dead`, which blocked consumers watch.
+public final class WorkRoot {
+    /// "LHWORK", and the version in the lowest byte.
+    public static final long FORMAT = 0x4C48_574F_524B_0001L;
+    public static final int BYTES = 192;
+    private static final int SHAPE_OFFSET = 3 * Long.BYTES;
+
+    private WorkRoot() {
+    }
+
+    public static long readyWord(long root, boolean isDead) {
+        return root + (isDead ? 2L : 1L) * Long.BYTES;
+    }
+
+    /// Returns the stored shape, which is `shape` if the root is new. Another client finishes the work of a creator that dies.
+    public static WorkShape open(Memory memory, String name, WorkShape shape, TimeLimit timeout) {
+        Preconditions.checkArgument(memory.rootBytes() == BYTES, "'%s' is no work queue", name);
+        RetryBudget budget = timeout.budget(memory, "opening work queue '" + name + "'");
+        while (true) {
+            try (Access access = memory.access()) {
+                if (access.readWordNow(memory.root()) != 0) {
+                    return decode(name, access.readNow(memory.root(), BYTES));
+                }
+                try (Exclusive exclusive = memory.exclusive(memory.root(), BYTES, timeout.length())) {
+                    if (access.readWordNow(memory.root()) == 0) {
+                        exclusive.write(memory.root() + SHAPE_OFFSET, MemorySegment.ofArray(encode(shape)));
+                        exclusive.writeWord(memory.root(), FORMAT);
+                    }
+                }
+            } catch (StaleAccess e) {
+                budget.restart(e);
+            }
+        }
+    }
+
+    private static byte[] encode(WorkShape shape) {
+        return Arrays.copyOf(new Encoder().bytes(shape.encode(new Encoder()).toBytes()).toBytes(), BYTES - SHAPE_OFFSET);
+    }
+
+    public static void change(ResidentMemory memory, WorkShape shape) {
+        memory.write(memory.root() + SHAPE_OFFSET, encode(shape), BYTES - SHAPE_OFFSET);
+    }
+
+    public static WorkShape decode(String name, MemorySegment root) {
+        ByteBuffer bytes = ByteBuffer.wrap(root.asSlice(0, BYTES).toArray(ValueLayout.JAVA_BYTE));
+        Preconditions.checkArgument(Long.reverseBytes(bytes.getLong()) == FORMAT, "'%s' is no work queue, or one of a later format", name);
+        int length = bytes.position(SHAPE_OFFSET).getInt();
+        Preconditions.checkArgument(length >= 0 && length <= bytes.remaining(), "the root of work queue '%s' is damaged", name);
+        return Decoder.read(bytes.slice(bytes.position(), length), WorkShape::decode);
+    }
+}

@@ -1,0 +1,2 @@
+/// The stored root and settings of a work queue.
+package io.leasehold.structures.internal.format.work;

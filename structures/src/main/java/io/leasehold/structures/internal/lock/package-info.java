@@ -1,2 +1,0 @@
-/// The leases behind a lock.
-package io.leasehold.structures.internal.lock;

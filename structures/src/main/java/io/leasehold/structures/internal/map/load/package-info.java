@@ -1,2 +1,0 @@
-/// The client's side of loading the missing entries of a cache.
-package io.leasehold.structures.internal.map.load;

@@ -1,9 +1,0 @@
-package io.leasehold.structures.internal.map.managed;
-
-/// Why the engine has lately declined a write. A client can remove the obstacle, since it may wait and the engine may not.
-///
-/// @param hash of a key whose subtable needs a split, or the end of one that a client has begun
-/// @param fullSubtable its address if it needs a split; otherwise 0
-public record Obstacle(boolean lacksMemory, long hash, long fullSubtable) {
-    static final Obstacle NO_MEMORY = new Obstacle(true, 0, 0);
-}

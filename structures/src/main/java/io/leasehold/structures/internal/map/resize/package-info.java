@@ -1,2 +1,0 @@
-/// Splits and merges of a map's subtables.
-package io.leasehold.structures.internal.map.resize;

@@ -1,2 +1,0 @@
-/// The state that the operations of one map handle share: the directory, caches, size counters and the expiry clock.
-package io.leasehold.structures.internal.map.state;

@@ -1,2 +1,0 @@
-/// The collection views of a map, and its operations on all entries.
-package io.leasehold.structures.internal.map.view;

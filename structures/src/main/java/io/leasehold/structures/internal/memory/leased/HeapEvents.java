@@ -1,9 +1,0 @@
-package io.leasehold.structures.internal.memory.leased;
-
-/// What a [HeapMemory] passes on from its nodes. Neither listener may block.
-///
-/// @param onRecall a sweep waits for the memory to be closed
-/// @param onSweepNeeded the structure needs a sweep; the session holds this one weakly
-public record HeapEvents(Runnable onRecall, Runnable onSweepNeeded) {
-    public static final HeapEvents IGNORED = new HeapEvents(() -> { }, () -> { });
-}

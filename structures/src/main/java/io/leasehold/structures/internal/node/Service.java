@@ -1,0 +1,23 @@
+package io.leasehold.structures.internal.node;
+
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import java.nio.ByteBuffer;
+
+/// Runs the operations of all clients of one structure inside the node, as its resident engine. One thread at a time uses it.
+public interface Service {
+    /// Runs the operations, and appends their results.
+    ///
+    /// @param operations has an array without an offset
+    /// @param mayWrite false for a query
+    /// @throws io.leasehold.lease.internal.resident.Declined only if nothing has changed
+    /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
+    void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
+
+    /// Whether it has state on the Java heap, which the node then keeps for as long as the structure lives.
+    default boolean isStateful() {
+        return false;
+    }
+
+    default void close() {
+    }
+}

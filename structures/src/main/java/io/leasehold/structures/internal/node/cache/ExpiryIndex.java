@@ -1,0 +1,130 @@
+package io.leasehold.structures.internal.node.cache;
+
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Knows when the entries of a managed map expire, by the hashes of their keys. It has the node remove each when it is due.
+/// Not thread-safe.
+final class ExpiryIndex {
+    /// A timer, its hash, and their entry and place in the table.
+    static final int ENTRY_BYTES = 112;
+
+    /// Entries that are due within this time go together.
+    private static final long TICK_NANOS = 100_000_000;
+    private static final long RETRY_NANOS = 500_000_000;
+    /// The map serves nobody while a chore removes so many.
+    private static final int STEP = 256;
+
+    private final ResidentMemory memory;
+    private final Charge charge;
+    private final LongConsumer remove;
+    private final Runnable chore = this::removeDue;
+    private Map<Long, Timer<Long>> timers = new HashMap<>();
+    private int counted;
+    private int peak;
+    /// Most maps have no entry that expires.
+    private @Nullable TimingWheel<Long> wheel;
+    private List<Long> due = new ArrayList<>();
+    private boolean isScheduled;
+    private long scheduledNanos;
+
+    /// @param remove removes the entry with a hash if it has expired, or throws [Declined]
+    ExpiryIndex(ResidentMemory memory, Charge charge, LongConsumer remove) {
+        this.memory = memory;
+        this.charge = charge;
+        this.remove = remove;
+    }
+
+    boolean has(long hash) {
+        return timers.containsKey(hash);
+    }
+
+    /// @param expiry 0 for never
+    void set(long hash, long expiry) {
+        if (expiry == 0) {
+            forget(hash);
+            return;
+        }
+        Timer<Long> timer = timers.computeIfAbsent(hash, Timer::new);
+        if (wheel == null) {
+            wheel = new TimingWheel<>(memory.nanos());
+        }
+        wheel.set(timer, expiry);
+        recount();
+        schedule(expiry + TICK_NANOS);
+    }
+
+    void forget(long hash) {
+        Timer<Long> timer = timers.isEmpty() ? null : timers.remove(hash);
+        if (timer != null) {
+            Objects.requireNonNull(wheel).cancel(timer);
+            recount();
+        }
+    }
+
+    private void recount() {
+        if (timers.size() != counted) {
+            charge.add((long) (timers.size() - counted) * ENTRY_BYTES);
+            counted = timers.size();
+            peak = Math.max(peak, counted);
+        }
+        if (counted < peak / 4) {
+            // A table never shrinks.
+            timers = new HashMap<>(timers);
+            peak = counted;
+        }
+    }
+
+    private void schedule(long nanos) {
+        if (!isScheduled || nanos - scheduledNanos < -TICK_NANOS) {
+            isScheduled = true;
+            scheduledNanos = nanos;
+            memory.chores().runAt(nanos, chore);
+        }
+    }
+
+    /// The node runs it again after a failure.
+    private void removeDue() {
+        TimingWheel<Long> all = Objects.requireNonNull(wheel);
+        if (due.isEmpty()) {
+            due = new ArrayList<>();
+            all.expire(memory.nanos(), due);
+            // The earliest comes first.
+            Collections.reverse(due);
+        }
+        for (int i = 0; i < STEP && !due.isEmpty(); i++) {
+            memory.pause();
+            removeIfDue(due.removeLast(), all);
+        }
+        isScheduled = false;
+        if (!due.isEmpty()) {
+            schedule(memory.nanos());
+        } else if (all.nextNanos() != Long.MAX_VALUE) {
+            schedule(all.nextNanos() + TICK_NANOS);
+        }
+    }
+
+    private void removeIfDue(long hash, TimingWheel<Long> all) {
+        Timer<Long> timer = timers.get(hash);
+        if (timer != null && !timer.isSet()) {
+            try {
+                remove.accept(hash);
+                forget(hash);
+            } catch (Declined _) {
+                // A client is splitting its subtable, or has damaged its block. That must not hold up the others.
+                all.set(timer, memory.nanos() + RETRY_NANOS);
+            }
+        }
+    }
+}

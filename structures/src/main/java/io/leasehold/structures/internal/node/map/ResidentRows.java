@@ -1,0 +1,153 @@
+package io.leasehold.structures.internal.node.map;
+
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.NoInline;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.format.map.BlockBuffer;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the resident engine of a replica's table on the applier's own thread, without a call. That needs the software fabric. Each method
+/// may leave its work to the one-sided engine. Not thread-safe.
+public final class ResidentRows {
+    /// A row that needs so many splits is left.
+    private static final int ATTEMPTS_MAX = 48;
+
+    private final Supplier<@Nullable ResidentCaller> callers;
+    private final String rowCodec;
+    private @Nullable ResidentCaller caller;
+    /// The node makes a new view of the heap whenever its engine has been idle.
+    private @Nullable ResidentMemory memory;
+    private @Nullable ResidentMap map;
+    private byte @Nullable [] found;
+    private boolean hasWritten;
+
+    /// @param session has opened `heap`; a successor takes its place when it ends
+    public ResidentRows(Session session, RemoteHeap heap, String rowCodec) {
+        callers = () -> heap.in(session.successor(Duration.ZERO)).caller().orElse(null) instanceof ResidentCaller found ? found : null;
+        this.rowCodec = rowCodec;
+    }
+
+    private boolean visit(NoInline.Step<ResidentMemory, RuntimeException> work) {
+        ResidentCaller now = caller != null ? caller : callers.get();
+        try {
+            caller = now;
+            boolean hasSucceeded = now != null && now.visit(work);
+            // The caller may be of a session that has ended.
+            caller = hasSucceeded ? now : null;
+            return hasSucceeded;
+        } catch (Declined _) {
+            return false;
+        }
+    }
+
+    private ResidentMap mapIn(ResidentMemory view) {
+        if (map == null || !view.equals(memory)) {
+            map = new ResidentMap(view, Codec.BYTES.name(), rowCodec, false);
+            memory = view;
+        }
+        return map;
+    }
+
+    /// Makes the next lookups of `keys` faster.
+    public void prefetch(List<byte[]> keys) {
+        boolean _ = visit(view -> {
+            ResidentMap table = mapIn(view);
+            keys.forEach(key -> table.expect(key, 0, key.length));
+            table.prefetch();
+            return true;
+        });
+    }
+
+    /// Reads the row of `key`, and returns whether [#found()] has the result.
+    public boolean tryGet(byte[] key) {
+        return visit(view -> {
+            BlockBuffer block = lookUp(view, key, true);
+            found = block == null ? null : block.copyOfValue();
+            return true;
+        });
+    }
+
+    private @Nullable BlockBuffer lookUp(ResidentMemory view, byte[] key, boolean withRow) {
+        ResidentMap rows = mapIn(view);
+        rows.key(key, 0, key.length);
+        return rows.find(withRow);
+    }
+
+    public byte @Nullable [] found() {
+        return found;
+    }
+
+    /// Replaces the row of `key` by what `change` makes of it, with one lookup. Returns false if it has left the row as it was instead,
+    /// whether or not `change` has run.
+    @SuppressWarnings("ReferenceEquality") // A change returns the same buffer to keep the row.
+    public boolean tryUpdate(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
+        return visit(view -> {
+            BlockBuffer block = lookUp(view, key, true);
+            ByteBuffer stored = block == null ? null : block.value();
+            ByteBuffer row = change.apply(stored);
+            return row == stored || (row == null ? remove(mapIn(view))
+                    : store(mapIn(view), key, row.array(), row.arrayOffset() + row.position(), row.remaining()));
+        });
+    }
+
+    /// Stores each row under its key, or removes the key if the row is `null`. Returns for how many of the first keys it has done that.
+    public int setAll(List<byte[]> keys, List<? extends byte @Nullable []> rows) {
+        if (keys.size() > 1) {
+            prefetch(keys);
+        }
+        int done = 0;
+        while (done < keys.size() && trySet(keys.get(done), rows.get(done))) {
+            done++;
+        }
+        return done;
+    }
+
+    private boolean trySet(byte[] key, byte @Nullable [] row) {
+        return visit(view -> {
+            lookUp(view, key, false);
+            return row == null ? remove(mapIn(view)) : store(mapIn(view), key, row, 0, row.length);
+        });
+    }
+
+    /// Whether it has changed a row since the last call.
+    public boolean takeHasWritten() {
+        boolean has = hasWritten;
+        hasWritten = false;
+        return has;
+    }
+
+    /// Removes the key that `table` has just looked up.
+    private boolean remove(ResidentMap table) {
+        hasWritten = true;
+        boolean isGone = table.tryRemove();
+        table.mergeNowAndThen();
+        return isGone;
+    }
+
+    /// Stores a row under the key that `table` has just looked up.
+    private boolean store(ResidentMap table, byte[] key, byte[] row, int at, int length) {
+        hasWritten = true;
+        if (key.length + length > StructureCalls.ENTRY_BYTES_MAX) {
+            return false;
+        }
+        table.value(row, at, length, 0);
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            if (table.hasMemory() && table.tryStore()) {
+                return true;
+            }
+            table.reserve();
+            table.find(false);
+        }
+        return false;
+    }
+}

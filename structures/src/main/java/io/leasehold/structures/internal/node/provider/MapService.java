@@ -1,0 +1,271 @@
+package io.leasehold.structures.internal.node.provider;
+
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.NoInline;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.map.BlockBuffer;
+import io.leasehold.structures.internal.format.map.KeyValueBlock;
+import io.leasehold.structures.internal.node.Service;
+import io.leasehold.structures.internal.node.cache.ManagedMap;
+import io.leasehold.structures.internal.node.cache.ManagedService;
+import io.leasehold.structures.internal.node.map.ResidentMap;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.Action;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
+import io.leasehold.structures.internal.protocol.map.Expired;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.MapProtocol;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the operations that `MapCalls` sends on a [ResidentMap], and reads their keys and values where they have arrived. One thread at a
+/// time uses it.
+public final class MapService implements Service {
+    /// An operation that loses so many races, or needs so many splits, is left to its client.
+    private static final int ATTEMPTS_MAX = 48;
+    /// The operations behind so many bytes of results are not run.
+    private static final int RESULTS_BYTES_MAX = 256 << 10;
+    /// Between calls these stand for the buffers of a stream, which may end.
+    private static final ByteBuffer NO_OPERATIONS = ByteBuffer.allocate(0);
+    private static final GrowingBuffer NO_RESULTS = new GrowingBuffer(0);
+
+    private final ResidentMemory memory;
+    private final ResidentMap map;
+    private final @Nullable ManagedMap managed;
+    // The call at hand.
+    private ByteBuffer operations = NO_OPERATIONS;
+    private boolean mayWrite;
+    private GrowingBuffer results = NO_RESULTS;
+    // The time of the call. It is the call's own, so a client with a wrong one changes nothing for the others.
+    private boolean isTimed;
+    private long nowNanos;
+    // The operation at hand.
+    private ChangeKind kind = ChangeKind.GET;
+    private long lifeNanos;
+    private int keyAt;
+    private int keyBytes;
+    private int valueAt;
+    private int valueBytes;
+    private int expectedAt;
+    private int expectedBytes;
+
+    /// Opens the map in `memory`.
+    ///
+    /// @throws IllegalArgumentException if there is none with these codecs
+    public static Service open(ResidentMemory memory, String keyCodec, String valueCodec) {
+        ResidentMap map = new ResidentMap(memory, keyCodec, valueCodec, true);
+        ManagedMap managed = map.root().traits().isManaged() ? new ManagedMap(memory, map) : null;
+        MapService entries = new MapService(memory, map, managed);
+        return managed == null ? entries : new ManagedService(map, managed, entries);
+    }
+
+    private MapService(ResidentMemory memory, ResidentMap map, @Nullable ManagedMap managed) {
+        this.memory = memory;
+        this.map = map;
+        this.managed = managed;
+    }
+
+    @Override
+    public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+        this.operations = operations;
+        this.mayWrite = mayWrite;
+        this.results = results;
+        try {
+            serve();
+        } finally {
+            this.operations = NO_OPERATIONS;
+            this.results = NO_RESULTS;
+        }
+    }
+
+    private void serve() {
+        isTimed = operations.get() != 0;
+        long clientNanos = operations.getLong();
+        nowNanos = 0;
+        if (isTimed) {
+            long nodeNanos = memory.nanos();
+            nowNanos = clientNanos - nodeNanos > 0 ? clientNanos : nodeNanos;
+        }
+        int start = results.bytes().position();
+        results.room(MapProtocol.TIME_BYTES).position(start + MapProtocol.TIME_BYTES);
+        int count = Byte.toUnsignedInt(operations.get());
+        if (count == MapProtocol.EXPIRE) {
+            expire(operations.getInt());
+        } else {
+            runAll(count);
+        }
+        results.bytes().put(start, (byte) (isTimed ? 1 : 0)).putLong(start + 1, nowNanos);
+    }
+
+    private long now() {
+        if (!isTimed) {
+            isTimed = true;
+            nowNanos = memory.nanos();
+        }
+        return nowNanos;
+    }
+
+    private boolean isPast(long expiry) {
+        return expiry != 0 && now() - expiry >= 0;
+    }
+
+    private void expire(int suffix) {
+        if (!mayWrite) {
+            throw new Declined("a query must not write");
+        }
+        Expired expired = managed != null ? managed.expire(suffix, this::isPast) : map.expire(suffix, this::isPast);
+        results.room(1 + 2 * Integer.BYTES).put((byte) expired.depth()).putInt(expired.entries()).putInt(expired.removed());
+        map.mergeNowAndThen();
+    }
+
+    private void runAll(int count) {
+        if (count > 1) {
+            prepare(count);
+        }
+        int start = results.bytes().position();
+        int done = 0;
+        try {
+            for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
+                parseNext();
+                if (!NoInline.test(managed == null ? MapService::tryRun : MapService::tryRunManaged, this)) {
+                    throw new Declined("other clients keep changing the entry");
+                }
+            }
+        } catch (Declined e) {
+            if (done == 0) {
+                throw e;
+            }
+        }
+        for (; done < count; done++) {
+            results.room(MapProtocol.RESULT_BYTES).put(MapProtocol.NOT_RUN).putLong(0).putLong(0).putInt(0).putInt(0);
+        }
+    }
+
+    /// No operation runs unless all are well-formed.
+    private void prepare(int count) {
+        int first = operations.position();
+        for (int i = 0; i < count; i++) {
+            parseNext();
+            map.expect(StructureCalls.arrayOf(operations), keyAt, keyBytes);
+        }
+        operations.position(first);
+        map.prefetch();
+    }
+
+    private void parseNext() {
+        if (!NoInline.test(MapService::parse, this)) {
+            throw new Declined("an operation must be of a known kind, must not write in a query, and must have a short entry");
+        }
+    }
+
+    private boolean parse() {
+        int code = operations.get();
+        if (code < 0 || code >= MapProtocol.KINDS.size()) {
+            return false;
+        }
+        kind = MapProtocol.KINDS.get(code);
+        lifeNanos = operations.getLong();
+        keyBytes = StructureCalls.skipBytes(operations);
+        keyAt = operations.position() - keyBytes;
+        valueBytes = StructureCalls.skipBytes(operations);
+        valueAt = operations.position() - valueBytes;
+        expectedBytes = kind.compares() ? StructureCalls.skipBytes(operations) : 0;
+        expectedAt = operations.position() - expectedBytes;
+        return (mayWrite || !kind.writes()) && (keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX
+                || (managed != null && ManagedProtocol.areLengths(keyBytes, valueBytes)));
+    }
+
+    private boolean tryRun() {
+        memory.pause();
+        byte[] source = StructureCalls.arrayOf(operations);
+        map.key(source, keyAt, keyBytes);
+        if (kind.hasValue()) {
+            map.value(source, valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
+        }
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            if (kind.hasValue()) {
+                map.reserve();
+            }
+            BlockBuffer entry = live(map.find(kind.readsValue()));
+            boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
+            Action action = differs ? Action.KEEP : kind.action(entry != null);
+            if (action == Action.KEEP || (action == Action.WRITE ? map.tryStore() : map.tryRemove())) {
+                int blockBytes = action == Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry);
+                report(entry, differs, blockBytes);
+                if (mayWrite) {
+                    map.mergeNowAndThen();
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean tryRunManaged() {
+        ManagedMap owner = Objects.requireNonNull(managed);
+        memory.pause();
+        if (kind.writes()) {
+            return NoInline.test(MapService::tryWriteManaged, this);
+        }
+        map.key(StructureCalls.arrayOf(operations), keyAt, keyBytes);
+        BlockBuffer entry = live(map.find(kind.readsValue()));
+        report(entry, false, 0);
+        if (kind.readsValue()) {
+            owner.noteRead(entry != null);
+        }
+        return true;
+    }
+
+    private boolean tryWriteManaged() {
+        ManagedMap owner = Objects.requireNonNull(managed);
+        owner.evictVictims();
+        byte[] source = StructureCalls.arrayOf(operations);
+        map.key(source, keyAt, keyBytes);
+        if (kind.hasValue()) {
+            map.value(source, valueAt, valueBytes, 0);
+        }
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            if (kind.hasValue() && !owner.prepare()) {
+                map.key(source, keyAt, keyBytes);
+            }
+            BlockBuffer stored = owner.find(kind.readsValue());
+            BlockBuffer entry = live(stored);
+            boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
+            Action action = differs ? Action.KEEP : kind.action(entry != null);
+            if (action == Action.KEEP || (action == Action.WRITE ? owner.tryStore(stored, entry != null, lifeNanos)
+                    : owner.tryRemove(Objects.requireNonNull(entry)))) {
+                report(entry, differs, 0);
+                long hash = map.hash();
+                owner.finishWrite();
+                if (action == Action.KEEP && entry != null) {
+                    owner.use(hash);
+                }
+                map.mergeNowAndThen();
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private @Nullable BlockBuffer live(@Nullable BlockBuffer stored) {
+        return stored == null || isPast(stored.expiry()) ? null : stored;
+    }
+
+    private static int bytesOf(@Nullable BlockBuffer entry) {
+        return entry == null ? 0 : entry.blockBytes();
+    }
+
+    private void report(@Nullable BlockBuffer entry, boolean differs, int blockBytes) {
+        BlockBuffer returned = kind.readsValue() && (differs || !kind.compares()) ? entry : null;
+        int previousBytes = returned == null ? 0 : returned.valueBytes();
+        long word = blockBytes == 0 ? 0 : map.word();
+        ByteBuffer result = results.room(MapProtocol.RESULT_BYTES + previousBytes);
+        result.put(entry == null ? MapProtocol.ABSENT : differs ? MapProtocol.DIFFERENT : MapProtocol.PRESENT);
+        result.putLong(word).putLong(word == 0 ? 0 : map.slot()).putInt(blockBytes).putInt(previousBytes);
+        if (returned != null) {
+            returned.putValue(result);
+        }
+    }
+}

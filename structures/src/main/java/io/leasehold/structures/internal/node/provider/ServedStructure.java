@@ -1,0 +1,119 @@
+package io.leasehold.structures.internal.node.provider;
+
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.node.Service;
+import io.leasehold.structures.internal.node.queue.QueueService;
+import io.leasehold.structures.internal.node.work.WorkService;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.lang.System.Logger.Level;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the structure in one heap. Its first client opens the [Service], and all others share that. One thread at a time uses it.
+final class ServedStructure implements Resident {
+    private static final System.Logger LOG = System.getLogger(ServedStructure.class.getName());
+    /// An engine keeps two buffers of up to this length.
+    private static final int LONG_BYTES = 64 << 10;
+
+    private final ResidentMemory memory;
+    private final BiFunction<ServedStructure, Payer, Client> clients;
+    private final Charge buffers;
+    private int longestBytes;
+    private @Nullable Service service;
+    private @Nullable ByteBuffer description;
+
+    ServedStructure(ResidentMemory memory, BiFunction<ServedStructure, Payer, Client> clients) {
+        this.memory = memory;
+        this.clients = clients;
+        buffers = memory.payer().charge(Purpose.BOOKKEEPING, "");
+    }
+
+    String name() {
+        return memory.name();
+    }
+
+    @Override
+    public Client admit(Payer caller) {
+        return clients.apply(this, caller);
+    }
+
+    @Override
+    public boolean isStateful() {
+        return service != null && service.isStateful();
+    }
+
+    @Override
+    public void close() {
+        buffers.close();
+        if (service != null) {
+            service.close();
+        }
+    }
+
+    /// Returns whether the structure is as described.
+    boolean open(ByteBuffer described) {
+        if (service != null) {
+            return described.equals(description);
+        }
+        ByteBuffer copy = ByteBuffer.allocate(described.remaining()).put(described.duplicate()).flip();
+        try {
+            service = openEngine(described);
+            // A client could append anything, and so keep the others from matching it.
+            description = copy.limit(copy.limit() - described.remaining());
+            return true;
+        } catch (Declined | IllegalArgumentException | BufferUnderflowException e) {
+            LOG.log(Level.DEBUG, "the node did not open structure ''{0}'': {1}", memory.name(), e);
+            return false;
+        }
+    }
+
+    private Service openEngine(ByteBuffer described) {
+        return switch (described.get()) {
+            case StructureCalls.MAP -> MapService.open(memory, StructureCalls.getName(described), StructureCalls.getName(described));
+            case StructureCalls.QUEUE -> new QueueService(memory, StructureCalls.getName(described));
+            case StructureCalls.WORK_QUEUE -> new WorkService(memory);
+            default -> throw new Declined("the description is of no kind of structure");
+        };
+    }
+
+    /// Runs the operations of a client that has opened the structure, and appends the status and the results.
+    void serve(ByteBuffer operations, boolean mayWrite, Payer caller, GrowingBuffer response) {
+        // Any operation may return what a long one has stored, so the client has to take its earlier responses first.
+        if (longestBytes > LONG_BYTES && operations.remaining() <= LONG_BYTES && caller.bufferedBytes() > 0 && !caller.mayBuffer(0)) {
+            response.room(1).put(StructureCalls.DECLINED);
+            return;
+        }
+        int start = response.bytes().position();
+        noteLength(operations.remaining());
+        response.room(1).put(StructureCalls.DONE);
+        try {
+            Objects.requireNonNull(service).serve(operations, mayWrite, response);
+            noteLength(response.bytes().position() - start);
+        } catch (Declined | BufferUnderflowException e) {
+            LOG.log(Level.DEBUG, "the node declined a call on ''{0}'': {1}", memory.name(), e);
+            response.bytes().position(start).put(StructureCalls.DECLINED);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            LOG.log(e instanceof OutOfMemoryError ? Level.ERROR : Level.DEBUG, "a call on a structure failed", e);
+            response.bytes().position(start).put(mayWrite ? StructureCalls.IN_DOUBT : StructureCalls.DECLINED);
+            if (mayWrite) {
+                memory.noteLeak();
+            }
+        }
+    }
+
+    private void noteLength(int bytes) {
+        if (bytes > longestBytes) {
+            longestBytes = bytes;
+            buffers.set(2L * Math.min(2 * bytes, LONG_BYTES));
+        }
+    }
+}

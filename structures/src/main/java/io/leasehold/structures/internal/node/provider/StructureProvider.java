@@ -1,0 +1,41 @@
+package io.leasehold.structures.internal.node.provider;
+
+import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.lease.internal.resident.ResidentProvider;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Serves [StructureCalls] at a node. Thread-safe.
+public final class StructureProvider implements ResidentProvider {
+    /// No number is given twice, so a late request never meets the lanes of another handle.
+    private final AtomicLong handles = new AtomicLong();
+
+    /// For [java.util.ServiceLoader].
+    public StructureProvider() {
+    }
+
+    @Override
+    public String name() {
+        return StructureCalls.PROVIDER;
+    }
+
+    @Override
+    public long firstAddress(int node) {
+        return (long) node << Memory.NODE_SHIFT;
+    }
+
+    @Override
+    public Resident attach(ResidentMemory memory) {
+        return new ServedStructure(memory, (structure, caller) -> new ServedClient(structure, handles, caller));
+    }
+
+    /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.
+    @Override
+    public boolean isUnfinished(long rootBytes, long firstWord) {
+        long trailerBytes = rootBytes - MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX);
+        return firstWord == 0 && (trailerBytes == 0 || trailerBytes == Memory.EPOCHS_BYTES);
+    }
+}

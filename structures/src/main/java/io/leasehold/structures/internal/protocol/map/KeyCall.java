@@ -1,0 +1,21 @@
+package io.leasehold.structures.internal.protocol.map;
+
+/// Describes one call of [ManagedProtocol] on a key. Each code explains its `number`.
+///
+/// @param lifeNanos of a value; 0 for the cache's own
+@SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares calls.
+public record KeyCall(byte code, long number, long lifeNanos, byte[] key, byte[] value) {
+    public KeyCall(byte code, long number, byte[] key) {
+        this(code, number, 0, key, ChangeEvent.NONE);
+    }
+
+    /// What the node makes of it.
+    ///
+    /// @param number the token of a claim, unless the code says otherwise
+    public record Reply(byte outcome, long number, byte[] value) {
+    }
+
+    public boolean mayChangeEntry() {
+        return code == ManagedProtocol.FILL || code == ManagedProtocol.FIND_NOTHING;
+    }
+}

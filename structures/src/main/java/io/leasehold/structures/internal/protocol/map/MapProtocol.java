@@ -1,0 +1,37 @@
+package io.leasehold.structures.internal.protocol.map;
+
+import java.util.List;
+
+/// Defines the calls by which a node runs the operations of a map.
+///
+/// ```
+/// operations = time count:u8 (kind:u8 life:u64 key:bytes value:bytes [expected:bytes])*
+/// results    = time (outcome:u8 word:u64 slot:u64 blockBytes:u32 previous:bytes)*
+/// expiry     = time 0:u8 suffix:u32        results = time depth:u8 entries:u32 removed:u32
+/// time       = 0:u8 0:u64 | 1:u8 nanos:u64
+/// ```
+/// The results say where each entry is, which only 0.2.0 clients use. A 0.2.0 node takes 64 operations at most, and neither the two kinds
+/// with an expected value nor an expiry.
+public final class MapProtocol {
+    /// The code of a kind is its index here.
+    public static final List<ChangeKind> KINDS = List.of(ChangeKind.GET, ChangeKind.CONTAINS, ChangeKind.PUT, ChangeKind.SET,
+            ChangeKind.PUT_IF_ABSENT, ChangeKind.REPLACE, ChangeKind.REMOVE, ChangeKind.DELETE, ChangeKind.REPLACE_EQUAL,
+            ChangeKind.REMOVE_EQUAL);
+    /// In place of a count.
+    public static final int EXPIRE = 0;
+
+    public static final byte NOT_RUN = 0;
+    public static final byte ABSENT = 1;
+    public static final byte PRESENT = 2;
+    /// The entry has other bytes than the expected ones, and the result holds them.
+    public static final byte DIFFERENT = 3;
+
+    public static final int TIME_BYTES = 1 + Long.BYTES;
+    public static final int LOCATION_BYTES = 2 * Long.BYTES + Integer.BYTES;
+    /// Without the previous value itself.
+    public static final int RESULT_BYTES = 1 + LOCATION_BYTES + Integer.BYTES;
+    public static final int OPERATION_BYTES = 1 + Long.BYTES + 2 * Integer.BYTES;
+
+    private MapProtocol() {
+    }
+}

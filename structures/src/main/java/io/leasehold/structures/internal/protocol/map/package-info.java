@@ -1,0 +1,2 @@
+/// The calls and events of maps and caches.
+package io.leasehold.structures.internal.protocol.map;

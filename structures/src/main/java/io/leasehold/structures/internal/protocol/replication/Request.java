@@ -1,0 +1,178 @@
+package io.leasehold.structures.internal.protocol.replication;
+
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.ObjectType;
+import java.util.Arrays;
+import java.util.List;
+
+/// Describes a call to a durable node. Version 1 is `1:u8 cluster:i64 group:i32 body`. Version 2 is `2:u8 premise`, followed by version 1.
+///
+/// @param cluster the id of the cluster that the caller means; 0 for any
+public record Request(long cluster, int group, Body body, Premise premise) {
+    public static final String PROVIDER = "replication";
+    /// The named memory that is the target of all calls.
+    public static final String TARGET = ReservedNames.REPLICATION;
+    private static final int VERSION = 1;
+    private static final int WITH_PREMISE = 2;
+    /// How a node of 0.3.0 or earlier refuses a request with a premise.
+    public static final NodeAnswer PREMISE_UNKNOWN =
+            new NodeAnswer.Invalid("replication protocol 2 is unknown; is it from a later release?");
+    /// How a leader refuses an operation that a member of 0.3.0 could not apply.
+    public static final NodeAnswer NOT_UPGRADED =
+            new NodeAnswer.Invalid("a member runs 0.3.0, or has not responded yet; upgrade all members first");
+
+    public Request(long cluster, int group, Body body) {
+        this(cluster, group, body, Premise.NONE);
+    }
+
+    /// What is asked for. Each comment names the [NodeAnswer].
+    public sealed interface Body {
+    }
+
+    /// Has the leader log and apply a command: the operation's answer.
+    public record Propose(Command command) implements Body {
+    }
+
+    /// Asks the leader for the right to read its copy of a structure: `Authority`.
+    public record Authorise(int slot) implements Body {
+    }
+
+    /// Waits at the leader for about a second until a queue has an element, or room: `Value`, 1 if it may have. For a work queue,
+    /// `forRoom` stands for a dead letter.
+    public record Await(int slot, boolean forRoom) implements Body {
+    }
+
+    /// Asks any node what it knows: `Status`. The response's time is that of the node's wall clock, or 0 from 0.3.0 and earlier.
+    public record Describe() implements Body {
+    }
+
+    /// Asks the leader of the catalogue for the next structures by name that the caller may read: `Data`, a list of [Structure].
+    public record Names(String after) implements Body {
+    }
+
+    /// Asks the leader of the catalogue what the groups that have structures need of their nodes: `Data`, a list of [GroupRequirements]. It
+    /// is refused whenever an [Operation.Move] would be.
+    public record Demands() implements Body {
+    }
+
+    /// Carries a message between the replicas of a group: `Data`.
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
+    public record Raft(int method, byte[] message) implements Body {
+    }
+
+    /// Has the leader run a query on its copy of an object: `Data` or `Failed`.
+    ///
+    /// @param trustsClocks whether an authority proves that the copy is up to date; otherwise the leader commits an entry first
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
+    public record Query(int slot, boolean trustsClocks, byte[] operation) implements Body {
+        /// Checks the length.
+        public Query {
+            Edit.checkLength("a query", operation.length, ObjectType.BYTES_MAX);
+        }
+    }
+
+    /// Asks any node which objects it can run: `Support`.
+    public record Types() implements Body {
+    }
+
+    /// Asks any node after 0.3.0 how much more it may store on its Java heap: `Value`.
+    public record HeapRoom() implements Body {
+    }
+
+    /// Asks any node how it is: `Health`.
+    public record Checkup() implements Body {
+    }
+
+    /// Has the leader capture structures as they are after one entry: `Value`, 1 if it has, and 0 if it is busy with another capture.
+    ///
+    /// @param id chosen by the caller, so that it may repeat the request
+    public record Export(long id, List<Integer> slots) implements Body {
+    }
+
+    /// Asks the node that has begun an export for its next bytes: `Data`, which is empty at the end, or `Value` if it has none yet.
+    ///
+    /// @param number counts from 0; each page is sent once
+    public record Page(long export, long number) implements Body {
+    }
+
+    /// Asks the leader for the events of a map behind a position: `Data`, an `EventPage`.
+    ///
+    /// @param trustsClocks as for a [Query]
+    /// @param waits whether only to wait for about a second until there is one: `Value`
+    public record Events(int slot, long sequence, boolean withValues, boolean trustsClocks, boolean waits) implements Body {
+    }
+
+    /// Concerns the replicated locks.
+    public record OnLocks(LockRequest request) implements Body {
+    }
+
+    public static Request decode(byte[] bytes) {
+        return Decoder.read(bytes, in -> {
+            int first = in.u8();
+            Premise premise = first == WITH_PREMISE ? Premise.decode(in) : Premise.NONE;
+            int version = first == WITH_PREMISE ? in.u8() : first;
+            if (version != VERSION) {
+                throw Decoder.unknown("replication protocol", version);
+            }
+            return new Request(in.i64(), in.i32(), body(in), premise);
+        });
+    }
+
+    /// An encoded request in version 1.
+    public static byte[] withoutPremise(byte[] request) {
+        return request[0] == WITH_PREMISE ? Arrays.copyOfRange(request, 1 + Premise.BYTES, request.length) : request;
+    }
+
+    public boolean hasPremise() {
+        return !premise.equals(Premise.NONE);
+    }
+
+    private static Body body(Decoder in) {
+        int code = in.u8();
+        return switch (code) {
+            case 1 -> new Propose(Command.decode(in));
+            case 2 -> new Authorise(in.i32());
+            case 3 -> new Await(in.i32(), in.bool());
+            case 4 -> new Describe();
+            case 5 -> new Raft(in.u8(), in.bytes());
+            case 6 -> new Names(in.text());
+            case 7 -> new Query(in.i32(), in.bool(), in.bytes());
+            case 8 -> new Types();
+            case 9 -> new Checkup();
+            case 11 -> new Demands();
+            case 16 -> new Export(in.i64(), in.list(Decoder::i32));
+            case 17 -> new Page(in.i64(), in.i64());
+            case 18 -> new OnLocks(LockRequest.decode(in));
+            case 19 -> new Events(in.i32(), in.i64(), in.bool(), in.bool(), in.bool());
+            case 20 -> new HeapRoom();
+            default -> throw Decoder.unknown("request", code);
+        };
+    }
+
+    public byte[] encode() {
+        Encoder out = new Encoder();
+        if (hasPremise()) {
+            premise.encode(out.u8(WITH_PREMISE));
+        }
+        out.u8(VERSION).i64(cluster).i32(group);
+        switch (body) {
+            case Propose propose -> propose.command.encode(out.u8(1));
+            case Authorise authorise -> out.u8(2).i32(authorise.slot);
+            case Await await -> out.u8(3).i32(await.slot).bool(await.forRoom);
+            case OnLocks locks -> locks.request.encode(out.u8(18));
+            case Describe _ -> out.u8(4);
+            case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
+            case Demands _ -> out.u8(11);
+            case Names names -> out.u8(6).text(names.after);
+            case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
+            case Types _ -> out.u8(8);
+            case Checkup _ -> out.u8(9);
+            case HeapRoom _ -> out.u8(20);
+            case Export export -> out.u8(16).i64(export.id).list(export.slots, Encoder::i32);
+            case Events events ->
+                out.u8(19).i32(events.slot).i64(events.sequence).bool(events.withValues).bool(events.trustsClocks).bool(events.waits);
+            case Page page -> out.u8(17).i64(page.export).i64(page.number);
+        }
+        return out.toBytes();
+    }
+}

@@ -1,0 +1,34 @@
+package io.leasehold.structures.internal.protocol.replication;
+
+/// Carries what a call returns: `time:i64 answer position?`. Only a request with a [Premise] gets a position.
+///
+/// @param timeMicros the time of the group's log; 0 if the node does not tell it
+/// @param position no earlier than any entry on which the answer depends
+public record Response(long timeMicros, NodeAnswer answer, LogPosition position) {
+
+    public Response(long timeMicros, NodeAnswer answer) {
+        this(timeMicros, answer, LogPosition.NONE);
+    }
+
+    public Response at(LogPosition latest) {
+        return new Response(timeMicros, answer, latest);
+    }
+
+    public boolean isRewound() {
+        return answer instanceof NodeAnswer.Rewound;
+    }
+
+    public static Response decode(byte[] bytes) {
+        return Decoder.read(bytes,
+                in -> new Response(in.i64(), NodeAnswer.decode(in), in.hasMore() ? LogPosition.decode(in) : LogPosition.NONE));
+    }
+
+    public byte[] encode() {
+        Encoder out = new Encoder().i64(timeMicros);
+        answer.encode(out);
+        if (!position.equals(LogPosition.NONE)) {
+            position.encode(out);
+        }
+        return out.toBytes();
+    }
+}

@@ -1,2 +1,0 @@
-/// The stored format of a queue: its root, segments, slots and element blocks.
-package io.leasehold.structures.internal.queue.layout;

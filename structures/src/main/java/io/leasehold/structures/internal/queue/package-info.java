@@ -1,2 +1,0 @@
-/// The operations of a queue: enqueueing, dequeueing, scans, redelivery and segment rollover.
-package io.leasehold.structures.internal.queue;

@@ -1,0 +1,63 @@
+package io.leasehold.structures.internal.retry;
+
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/// Says when an operation gives up, and how it says so.
+///
+/// @param what the operation, for messages
+/// @param setting see [TimeLimit]
+/// @param waits whether it waits for a group that has lost its majority, as long as it is not in doubt
+public record RetryDeadline(String what, String setting, Pacing pacing, long startNanos, long timeoutNanos, boolean waits) {
+    public long elapsedNanos() {
+        return pacing.clock().getAsLong() - startNanos;
+    }
+
+    public long remainingNanos() {
+        return timeoutNanos - elapsedNanos();
+    }
+
+    /// Zero once it is over.
+    public Duration remaining() {
+        return Duration.ofNanos(Math.max(0, remainingNanos()));
+    }
+
+    public boolean isOver() {
+        return remainingNanos() < 0;
+    }
+
+    /// The same for a caller that waits out an outage itself.
+    public RetryDeadline waiting(boolean itself) {
+        return new RetryDeadline(what, setting, pacing, startNanos, timeoutNanos, itself);
+    }
+
+    /// The same for a step that is in doubt if it is cut short. The step gets at least `nanos`, or the whole timeout if that is less.
+    public RetryDeadline leaving(long nanos) {
+        long neededNanos = elapsedNanos() + Math.min(nanos, timeoutNanos);
+        return neededNanos <= timeoutNanos ? this : new RetryDeadline(what, setting, pacing, startNanos, neededNanos, waits);
+    }
+
+    /// The failure of an operation that no node has served.
+    public NodeUnavailableException unavailable(String why, @Nullable Throwable cause) {
+        return NodeUnavailableException.of(gaveUp(why), cause);
+    }
+
+    /// The failure of an operation that others have kept from finishing.
+    public LeaseConflictException conflict(String why, @Nullable Throwable cause) {
+        return LeaseConflictException.of(gaveUp(why), cause);
+    }
+
+    /// The failure of an operation whose last attempt has met a conflict or an outage.
+    public LeaseException giveUp(LeaseException last) {
+        return last instanceof LeaseConflictException ? conflict(String.valueOf(last.getMessage()), last)
+                : unavailable("its node is unreachable: " + last.getMessage(), last);
+    }
+
+    private String gaveUp(String why) {
+        return what + " gave up after " + elapsedNanos() / 1_000_000 + " ms and had no effect; try again"
+                + (setting.isEmpty() || !isOver() ? "" : ", or raise " + setting) + ". The cause: " + why;
+    }
+}

@@ -1,0 +1,155 @@
+package io.leasehold.structures.internal.client.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.protocol.replication.Command;
+import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A write looks for its leader among three scripted nodes, in simulated time.
+final class LeaderSearchTest implements Pacing {
+    private static final int GROUP = 1;
+    private static final List<Integer> NODES = List.of(0, 1, 2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final int LONG_BYTES = 3 << 20;
+
+    private final List<Integer> writtenTo = new ArrayList<>();
+    private long nowNanos;
+    private Duration roundTrip = Duration.ofMillis(300);
+    private int leader = -1;
+    private boolean isDestroyed;
+    private List<Integer> down = List.of();
+    private long electedNanos;
+    private boolean waits = true;
+
+    @Override
+    public LongSupplier clock() {
+        return () -> nowNanos;
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return new Random(1);
+    }
+
+    @Override
+    public void pause(long nanos) {
+        nowNanos += nanos;
+    }
+
+    private byte[] call(int node, byte[] request, Duration timeout) {
+        if (Threads.isVital()) {
+            throw NodeUnavailableException.of("a search for a newer layout must not move the clock", null);
+        }
+        if (down.contains(node)) {
+            throw NodeUnavailableException.of("the connection was refused", null);
+        }
+        pause(Math.min(roundTrip.toNanos(), timeout.toNanos()));
+        if (timeout.compareTo(roundTrip) < 0) {
+            throw OutcomeUnknownException.of("its timeout passed", null);
+        }
+        return new Response(0, answer(node, Request.decode(request).body())).encode();
+    }
+
+    private NodeAnswer answer(int node, Request.Body body) {
+        if (body instanceof Request.Describe) {
+            NodeAnswer.Progress catalogue = new NodeAnswer.Progress(0, 1, 1, 0, 0, NODES);
+            return new NodeAnswer.Status(0, 0, Layout.UNFOUNDED,
+                    isDestroyed ? List.of(catalogue) : List.of(catalogue, new NodeAnswer.Progress(GROUP, leader, 1, 0, 0, NODES)));
+        }
+        writtenTo.add(node);
+        if (nowNanos < electedNanos) {
+            return new NodeAnswer.NotLeader(-1);
+        }
+        return isDestroyed ? new NodeAnswer.Missing("it was destroyed") : node == leader ? new NodeAnswer.Value(0)
+                : new NodeAnswer.NotLeader(leader);
+    }
+
+    private NodeAnswer write(int bytes) {
+        Peers peers = new Peers(new Peers.Seeds(_ -> null, () -> NODES, _ -> null), this::call, clock());
+        return new LeaderSearch(peers, GROUP, 0, true, null, TimeLimit.fixed(TIMEOUT).start(this, "write").waiting(waits))
+                .send(new Request.Propose(new Command(new UUID(1, 1), 1, 0, 1, new Operation.Write(0, new byte[bytes]))), LogPosition.NONE)
+                .answer();
+    }
+
+    @Test
+    void theEndOfItsTimeoutDoesNotPutAWriteInDoubtThatAllNodesRefuse() {
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
+        assertThat(Duration.ofNanos(nowNanos)).isBetween(TIMEOUT, TIMEOUT.plus(roundTrip));
+    }
+
+    @Test
+    void aWriteThatIsInDoubtEndsWithItsTimeout() {
+        roundTrip = Duration.ofHours(1);
+        assertThatThrownBy(() -> write(1)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(Duration.ofNanos(nowNanos)).isBetween(TIMEOUT, TIMEOUT.plusMillis(1));
+    }
+
+    @Test
+    void aShortWriteTakesOneRoundTrip() {
+        leader = 0;
+        assertThat(write(1 << 20)).isEqualTo(new NodeAnswer.Value(0));
+        assertThat(Duration.ofNanos(nowNanos)).isEqualTo(roundTrip);
+    }
+
+    @Test
+    void aLongWriteGoesOnlyToTheLeader() {
+        leader = 2;
+        assertThat(write(LONG_BYTES)).isEqualTo(new NodeAnswer.Value(0));
+        assertThat(writtenTo).containsExactly(2);
+    }
+
+    @Test
+    void aLongWriteIsNotSentToSilentNodes_andSoHasNoEffect() {
+        roundTrip = Duration.ofHours(1);
+        assertThatThrownBy(() -> write(LONG_BYTES)).isInstanceOf(NodeUnavailableException.class);
+    }
+
+    @Test
+    void aLongWriteLearnsThatItsGroupIsGone() {
+        isDestroyed = true;
+        assertThat(write(LONG_BYTES)).isInstanceOf(NodeAnswer.Missing.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aCallerThatWaitsOutOutagesItselfStillGetsThroughAnElection(int nodesDown) {
+        waits = false;
+        roundTrip = Duration.ofMillis(1);
+        down = NODES.subList(0, nodesDown);
+        leader = 2;
+        electedNanos = TIMEOUT.minusMillis(200).toNanos();
+
+        assertThat(write(1)).isEqualTo(new NodeAnswer.Value(0));
+    }
+
+    @Test
+    void aCallerThatWaitsOutOutagesItselfSoonLearnsThatMostNodesAreDown() {
+        waits = false;
+        roundTrip = Duration.ofMillis(1);
+        down = List.of(0, 1);
+
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
+        assertThat(Duration.ofNanos(nowNanos)).isBetween(Duration.ofMillis(500), Duration.ofMillis(600));
+    }
+}
