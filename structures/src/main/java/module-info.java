@@ -13,7 +13,7 @@ module io.leasehold.structures {
     requires transitive io.leasehold.lease;
 
     exports io.leasehold.structures;
-    exports io.leasehold.structures.internal.admin.backup to io.leasehold.replication, io.leasehold.tools;
+    exports io.leasehold.structures.internal.backup to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.client.cluster to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.engine to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.replicated to io.leasehold.replication;
@@ -22,7 +22,7 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.node.work to io.leasehold.replication;
     exports io.leasehold.structures.internal.object to io.leasehold.replication;
     exports io.leasehold.structures.internal.protocol.map to io.leasehold.replication;
-    exports io.leasehold.structures.internal.protocol.replication to io.leasehold.replication, io.leasehold.tools;
+    exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.retry to io.leasehold.replication;
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 

@@ -17,7 +17,7 @@ module io.leasehold.tools {
 
     exports io.leasehold.tools;
 
-    uses io.leasehold.structures.internal.admin.backup.OfflineExporter;
+    uses io.leasehold.structures.internal.backup.OfflineExporter;
 
     provides io.leasehold.lease.NodeMonitor.Factory with io.leasehold.tools.monitor.MonitorServer.Starter;
 

@@ -68,13 +68,13 @@ final class ArchitectureTest {
             "lease", List.of("time", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
                     "node.fabric", "node.grant", "node.call", "node.stream", "node", "client.control", "client.data", "client.call",
                     "client.session"),
-            "structures", List.of("retry", "memory", "value", "events", "protocol.replication", "format.map", "format.queue", "format.work",
+            "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue", "format.work",
                     "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map", "node.cache",
                     "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle", "client.cluster",
                     "client.type", "client.map.state", "client.map.resize", "client.map.events", "client.map.engine", "client.map.store",
                     "client.map.partitioned", "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.queue",
                     "client.bytes", "client.counter", "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory",
-                    "admin.backup", "admin.rebalance"));
+                    "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
@@ -142,8 +142,8 @@ final class ArchitectureTest {
 
     /// The compiler copies a constant into its users, so only the source shows that kind of use.
     @ParameterizedTest
-    @CsvSource({"lease, internal/client, node", "lease, internal/node, client", "structures, internal/node, client|admin",
-        "structures, internal/format, node|client|admin", "structures, internal/protocol, node|client|admin",
+    @CsvSource({"lease, internal/client, node", "lease, internal/node, client", "structures, internal/node, client|admin|backup",
+        "structures, internal/format, node|client|admin", "structures, internal/(replicated/)?protocol, node|client|admin",
         "structures, internal/object, node|client|admin", "structures, (?!internal/node), node"})
     void noImportCrossesTheWall(String module, String side, String others) throws IOException {
         Path root = Path.of("..", module, "src/main/java/io/leasehold", module);

@@ -2,7 +2,7 @@ package io.leasehold.replication;
 
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.internal.names.Roster;
-import io.leasehold.structures.internal.protocol.replication.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
 import java.util.stream.IntStream;
 
 /// Has a node tell its clients who the members are, so that any one address leads them to all. One thread at a time uses it.

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.structures.internal.protocol.replication.LockRequest.target;
+import static io.leasehold.structures.internal.replicated.protocol.LockRequest.target;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.names.ReservedNames;
@@ -8,11 +8,11 @@ import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
-import io.leasehold.structures.internal.protocol.replication.LockRequest;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

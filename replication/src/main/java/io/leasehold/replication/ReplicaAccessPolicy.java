@@ -7,9 +7,9 @@ import io.leasehold.lease.Quota;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Request;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 

@@ -13,7 +13,7 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.testsupport.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;

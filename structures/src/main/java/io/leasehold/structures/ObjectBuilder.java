@@ -6,7 +6,7 @@ import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.Opener;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;

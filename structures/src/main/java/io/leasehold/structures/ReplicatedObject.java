@@ -3,7 +3,7 @@ package io.leasehold.structures;
 import io.leasehold.structures.internal.client.async.AsyncWorkers;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.Objects;

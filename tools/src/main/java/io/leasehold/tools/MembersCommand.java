@@ -4,7 +4,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.Members.Member;
-import io.leasehold.structures.internal.admin.backup.Turn;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.tools.Watch.Look;
 import java.io.PrintWriter;
 import java.time.Duration;

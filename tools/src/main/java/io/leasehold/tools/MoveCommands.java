@@ -4,7 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Partitions;
-import io.leasehold.structures.internal.admin.backup.Turn;
+import io.leasehold.structures.internal.backup.Turn;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

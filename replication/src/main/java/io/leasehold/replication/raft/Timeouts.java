@@ -1,7 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.collect.Comparators;
-import io.leasehold.structures.internal.protocol.replication.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import java.time.Duration;
 
 /// The times that follow from a node's election timeout.

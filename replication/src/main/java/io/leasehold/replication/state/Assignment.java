@@ -1,10 +1,10 @@
 package io.leasehold.replication.state;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.structures.internal.protocol.replication.Layout;
-import io.leasehold.structures.internal.protocol.replication.Layout.Group;
-import io.leasehold.structures.internal.protocol.replication.Layout.Member;
-import io.leasehold.structures.internal.protocol.replication.Place;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.Layout.Group;
+import io.leasehold.structures.internal.replicated.protocol.Layout.Member;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

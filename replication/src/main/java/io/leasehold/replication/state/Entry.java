@@ -1,9 +1,9 @@
 package io.leasehold.replication.state;
 
-import io.leasehold.structures.internal.protocol.replication.Command;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.leasehold.replication.state;
 
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.util.UUID;
 
 /// What the catalogue's log says about locks. Each change may run twice.

@@ -2,11 +2,11 @@ package io.leasehold.replication.state;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
-import io.leasehold.structures.internal.protocol.replication.Layout;
-import io.leasehold.structures.internal.protocol.replication.LockRequest;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,11 +1,11 @@
 package io.leasehold.replication.state;
 
 import com.google.common.primitives.Longs;
-import io.leasehold.structures.internal.admin.backup.ExportWriter;
-import io.leasehold.structures.internal.protocol.replication.Edit;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Row;
+import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Row;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

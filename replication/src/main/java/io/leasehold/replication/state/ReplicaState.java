@@ -1,11 +1,11 @@
 package io.leasehold.replication.state;
 
 import io.leasehold.replication.objects.ObjectHost;
-import io.leasehold.structures.internal.admin.backup.ExportWriter;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
 import java.util.function.Supplier;
 

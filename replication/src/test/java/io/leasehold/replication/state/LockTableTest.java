@@ -2,14 +2,14 @@ package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.protocol.replication.Command;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
-import io.leasehold.structures.internal.protocol.replication.Layout;
-import io.leasehold.structures.internal.protocol.replication.LockRequest;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Request;
-import io.leasehold.structures.internal.protocol.replication.Response;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.protocol.replication.Command;
-import io.leasehold.structures.internal.protocol.replication.Layout;
-import io.leasehold.structures.internal.protocol.replication.LogPosition;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

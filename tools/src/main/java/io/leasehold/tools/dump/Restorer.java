@@ -13,7 +13,7 @@ import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
-import io.leasehold.structures.internal.admin.backup.Turn;
+import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;

@@ -5,11 +5,11 @@ import static io.leasehold.structures.internal.protocol.sorted.KeyedOperation.ha
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.protocol.replication.Edit;
-import io.leasehold.structures.internal.protocol.replication.Operation;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.io.DataInput;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.leasehold.structures.internal.object;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.protocol.replication.Edit;
-import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.io.DataInput;
 import java.io.IOException;

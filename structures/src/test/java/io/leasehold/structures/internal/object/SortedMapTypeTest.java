@@ -2,16 +2,16 @@ package io.leasehold.structures.internal.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.protocol.replication.Command;
-import io.leasehold.structures.internal.protocol.replication.Edit;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Request;
-import io.leasehold.structures.internal.protocol.replication.Response;
-import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.testkit.RunSeed;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

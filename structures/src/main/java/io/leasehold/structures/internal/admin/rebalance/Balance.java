@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.admin.rebalance;
 
-import io.leasehold.structures.internal.protocol.replication.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -6,7 +6,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.structures.internal.protocol.replication.Request;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

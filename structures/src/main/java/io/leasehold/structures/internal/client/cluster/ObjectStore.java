@@ -1,13 +1,13 @@
 package io.leasehold.structures.internal.client.cluster;
 
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.protocol.replication.LogPosition;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Place;
-import io.leasehold.structures.internal.protocol.replication.Request;
-import io.leasehold.structures.internal.protocol.replication.Response;
-import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 
 /// Reaches an object behind a group's log. Thread-safe.

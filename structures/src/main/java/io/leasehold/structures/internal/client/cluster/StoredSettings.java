@@ -2,13 +2,13 @@ package io.leasehold.structures.internal.client.cluster;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessDeniedException;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.LogPosition;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Response;
-import io.leasehold.structures.internal.protocol.replication.Spec;
-import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 
 /// Reaches the settings of a [configurable][Spec#isConfigurable] structure, which its group keeps. Thread-safe.

@@ -19,7 +19,7 @@ import io.leasehold.structures.internal.client.type.HeapType;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import io.leasehold.structures.internal.client.type.StructureType;
 import io.leasehold.structures.internal.object.FencedMapType;
 import io.leasehold.structures.internal.object.GraphType;
 import io.leasehold.structures.internal.object.PriorityQueueType;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.Optional;
 
 /// Recognises a kind of structure that the catalogue and a dump take for an object, because 0.2.0 can read neither with a further

@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.format.map;
 
 import io.leasehold.structures.internal.memory.LittleEndian;
-import io.leasehold.structures.internal.protocol.replication.Row;
+import io.leasehold.structures.internal.replicated.protocol.Row;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.node.work;
 
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 
 /// Represents the state of a built-in object that the time of its log changes, and for which clients wait. It must be as deterministic as
 /// its type.

@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.protocol.map;
 
-import io.leasehold.structures.internal.protocol.replication.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 
 /// Says how far a reader has come in an `EventLog`.
 ///

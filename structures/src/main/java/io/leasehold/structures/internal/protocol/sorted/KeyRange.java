@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.protocol.sorted;
 
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package io.leasehold.structures.internal.protocol.sorted;
 
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Edit;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
-import io.leasehold.structures.internal.protocol.replication.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.leasehold.structures.internal.protocol.work;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.format.work.WorkShape;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
-import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;

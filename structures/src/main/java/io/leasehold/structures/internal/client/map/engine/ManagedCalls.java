@@ -27,7 +27,7 @@ import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.Position;
-import io.leasehold.structures.internal.protocol.replication.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

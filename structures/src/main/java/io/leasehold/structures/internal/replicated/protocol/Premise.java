@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.protocol.replication;
+package io.leasehold.structures.internal.replicated.protocol;
 
 /// States what a client remembers, and the leader checks before it serves a request: `structure:i64 termId:i64 index:i64`.
 ///

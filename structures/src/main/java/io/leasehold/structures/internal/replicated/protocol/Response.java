@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.protocol.replication;
+package io.leasehold.structures.internal.replicated.protocol;
 
 /// Carries what a call returns: `time:i64 answer position?`. Only a request with a [Premise] gets a position.
 ///

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.protocol.replication;
+package io.leasehold.structures.internal.replicated.protocol;
 
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.ObjectType;

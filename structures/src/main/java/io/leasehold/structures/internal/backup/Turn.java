@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.admin.backup;
+package io.leasehold.structures.internal.backup;
 
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.AccessDeniedException;

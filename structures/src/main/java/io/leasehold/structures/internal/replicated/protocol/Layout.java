@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.protocol.replication;
+package io.leasehold.structures.internal.replicated.protocol;
 
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
-package io.leasehold.structures.internal.admin.backup;
+package io.leasehold.structures.internal.backup;
 
-import io.leasehold.structures.internal.protocol.replication.Spec;
-import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.admin.backup;
+package io.leasehold.structures.internal.backup;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Maps;
@@ -13,12 +13,12 @@ import io.leasehold.structures.internal.client.cluster.StoredSettings;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.Replication;
-import io.leasehold.structures.internal.protocol.replication.NodeAnswer;
-import io.leasehold.structures.internal.protocol.replication.Operation;
-import io.leasehold.structures.internal.protocol.replication.Place;
-import io.leasehold.structures.internal.protocol.replication.Request;
-import io.leasehold.structures.internal.protocol.replication.Spec;
-import io.leasehold.structures.internal.protocol.replication.Structure;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.protocol.replication;
+package io.leasehold.structures.internal.replicated.protocol;
 
 /// Says where a structure, or one partition of a map, lies. A group's slots only grow, so a handle never reaches the successor of a
 /// destroyed structure.

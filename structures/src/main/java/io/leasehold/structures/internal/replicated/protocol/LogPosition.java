@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.protocol.replication;
+package io.leasehold.structures.internal.replicated.protocol;
 
 /// Identifies an entry of a group's log. A restore from a backup gives terms and indices out again, so the position has a random id for its
 /// term.

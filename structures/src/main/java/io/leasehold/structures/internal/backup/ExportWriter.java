@@ -1,6 +1,6 @@
-package io.leasehold.structures.internal.admin.backup;
+package io.leasehold.structures.internal.backup;
 
-import io.leasehold.structures.internal.protocol.replication.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,13 +1,13 @@
-package io.leasehold.structures.internal.admin.backup;
+package io.leasehold.structures.internal.backup;
 
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import com.google.common.io.CountingInputStream;
 import com.google.common.primitives.Longs;
 import io.leasehold.structures.internal.object.SortedEntries;
-import io.leasehold.structures.internal.protocol.replication.Place;
-import io.leasehold.structures.internal.protocol.replication.Spec;
 import io.leasehold.structures.internal.protocol.work.Element;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
