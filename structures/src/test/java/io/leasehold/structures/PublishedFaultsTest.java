@@ -35,61 +35,61 @@ public final class PublishedFaultsTest {
     enum Published {
         /// Two insertions of one key both stay.
         P1(MAP, "p1TwoInsertionsOfOneKeyLeaveOneSlot", "Expected size: 1 but was: 2",
-                in("map.MapOperation.decideAbsent", "hasRivals", SKIPPED)),
+                in("client.map.engine.MapOperation.decideAbsent", "hasRivals", SKIPPED)),
         /// An insertion is seen before it is decided, and may be taken back.
         P2(MAP, "p2AnUndecidedInsertionIsNeverSeen", "not expected:.*slow",
-                in("map.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+                in("client.map.engine.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// So it can be updated before it is taken back.
         P3(MAP, "p3NoUpdateIsLostToADuplicate", "not expected:.*3",
-                in("map.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+                in("client.map.engine.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// A subtable takes insertions while it is copied.
         P4(MAP, "p4AnInsertionBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
-                in("map.resize.Resizer$Attempt.replace", "freeze", SKIPPED)),
+                in("client.map.resize.Resizer$Attempt.replace", "freeze", SKIPPED)),
         /// And updates.
         P5(MAP, "p5AnUpdateBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
-                in("map.MapOperation.decidePresent", "isFrozen", SKIPPED)),
+                in("client.map.engine.MapOperation.decidePresent", "isFrozen", SKIPPED)),
         /// Entries are not to be seen while they move.
         P6(MAP, "p6NoEntryFlickersWhileItsSubtableIsSplit", "expected: .value.*but was: null",
-                in("map.Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
+                in("client.map.engine.Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
         /// Nobody succeeds who has died while he held the lock.
         P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", "LeaseConflictException: put of map .* gave up .* retries",
-                in("map.resize.Resizer.finish", "settle", SKIPPED)),
+                in("client.map.resize.Resizer.finish", "settle", SKIPPED)),
         /// A word comes back with its block.
         P8(MAP, "p8AStaleSwapFailsWhenTheBlockIsBackInTheSlot", "to be false but was true",
-                in("map.layout.SlotWord.entry", "nextVersion", SKIPPED)),
+                in("format.map.SlotWord.entry", "nextVersion", SKIPPED)),
         /// A block is given back twice.
         P9(MAP, "p9EachBlockIsFreedOnce", "is retired already",
-                in("map.MapOperation.won", "retire", by("retireTwice"))),
+                in("client.map.engine.MapOperation.won", "retire", by("retireTwice"))),
         /// Keys are compared as far as the shorter one goes.
         P10(MAP, "p10AKeyIsNotItsPrefix", "expected: null.*but was: .prefix",
-                in("map.Candidates.take", "hash", SKIPPED), in("map.Candidates.take", "keyBytes", SKIPPED),
-                in("map.Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
+                in("client.map.engine.Candidates.take", "hash", SKIPPED), in("client.map.engine.Candidates.take", "keyBytes", SKIPPED),
+                in("client.map.engine.Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
         /// Words are written that others swap.
         P11(MAP, "p11WordsThatAreSwappedAreNeverWritten", "not to contain",
-                in("map.resize.HeldSubtable.forward", "add", by("addTwoWords"))),
+                in("client.map.resize.HeldSubtable.forward", "add", by("addTwoWords"))),
         /// A length has 8 bits.
         P12(MAP, "p12ValuesOfAllLengthsFit", "a block of map .* is damaged",
-                in("map.layout.SlotWord.unitsOf", "min", by("lowestBits"))),
+                in("format.map.SlotWord.unitsOf", "min", by("lowestBits"))),
         /// The whole directory is read each time.
         P13(MAP, "p13ADirectoryThatIsOutOfDateIsReadAgainInPart", "Expecting all elements of:.*kind=INDEX",
-                in("map.state.Directory.post", "index", SKIPPED),
-                in("map.state.Directory.post", "min", by("second"))),
+                in("client.map.state.Directory.post", "index", SKIPPED),
+                in("client.map.state.Directory.post", "min", by("second"))),
 
         /// An element can be taken before it is written.
         Q1(QUEUE, "aSlotThatIsNotYetFilledIsNotTaken", "element block is damaged",
-                in("queue.QueueTail$Putting.addRun", "addWrite", SKIPPED)),
+                in("client.queue.QueueTail$Putting.addRun", "addWrite", SKIPPED)),
         /// Who takes one element takes its segment away from those who still put into it.
         Q2(QUEUE, "whatIsPutIntoAPartlyTakenSegmentIsFound", "got, seed .*could not find",
-                in("queue.QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
+                in("client.queue.QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
         /// A pointer is written that others swap.
         Q3(QUEUE, "nobodyWritesToWordsThatOthersChange", "Expecting empty but was: ..WRITE at",
-                in("queue.Segments.advance", "compareAndSwap", by("write"))),
+                in("client.queue.Segments.advance", "compareAndSwap", by("write"))),
         /// All wait for who has appended a segment to move the tail.
         Q4(QUEUE, "aProducerThatDiesBetweenLinkingAndMovingTheTailHangsNobody", "gave up .* about to move the tail",
-                in("queue.QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
+                in("client.queue.QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
         /// All elements are taken into one buffer.
         Q5(QUEUE, "threadsTakeIntoMemoryOfTheirOwn", "contents of the taken elements",
-                in("queue.layout.RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
+                in("format.queue.RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
 
         private final Class<?> test;
         private final String method;
