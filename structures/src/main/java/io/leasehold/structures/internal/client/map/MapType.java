@@ -52,7 +52,7 @@ public record MapType(String name, Root root) implements HeapType {
 
     @Override
     public long newRootBytes() {
-        return MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX);
+        return MapRoot.NEW_BYTES;
     }
 
     @Override

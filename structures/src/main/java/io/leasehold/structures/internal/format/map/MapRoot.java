@@ -58,6 +58,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     public static final long MANAGED_MAGIC = MAGIC + 3;
     /// A new root has room for no deeper directory: 8 KiB, which serve about a million entries.
     public static final int ROOT_DEPTH_MAX = 10;
+    /// The length of such a root, by which a node also recognises one that is unfinished.
+    public static final long NEW_BYTES = bytes(ROOT_DEPTH_MAX);
     static final int KEY_CODEC_OFFSET = 64;
     static final int VALUE_CODEC_OFFSET = 128;
     public static final int JANITOR_OFFSET = 192;

@@ -35,7 +35,7 @@ public final class StructureProvider implements ResidentProvider {
     /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.
     @Override
     public boolean isUnfinished(long rootBytes, long firstWord) {
-        long trailerBytes = rootBytes - MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX);
+        long trailerBytes = rootBytes - MapRoot.NEW_BYTES;
         return firstWord == 0 && (trailerBytes == 0 || trailerBytes == Memory.EPOCHS_BYTES);
     }
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaTable implements AutoCloseable {
     /// Heaps whose names begin so are replicas. The structure's name follows the next slash.
     public static final String HEAP_PREFIX = ReservedNames.REPLICA_PREFIX;
-    public static final long ROOT_BYTES = MapRoot.bytes(MapRoot.ROOT_DEPTH_MAX);
+    public static final long ROOT_BYTES = MapRoot.NEW_BYTES;
     /// The name of the codec of rows.
     public static final String ROW_CODEC = MapCodecs.ROWS.name();
     /// Reads over the local link cost less than a cache saves.
