@@ -66,7 +66,7 @@ final class ArchitectureTest {
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
             "lease", List.of("time", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
-                    "node.fabric", "node.grant", "node.call", "node.stream", "node", "client.control", "client.data", "client.call",
+                    "node.fabric", "node.grant", "node.call", "node", "client.control", "client.data", "client.call",
                     "client.session"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue", "format.work",
                     "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map", "node.cache",
@@ -206,7 +206,7 @@ final class ArchitectureTest {
         assertThat(usersOf(target -> target.getFullName().endsWith(".SystemClock.NANOS"))).map(user -> user.replaceAll(".*\\.", ""))
                 .containsExactlyInAnyOrder("Batch", "Budget", "Catalogue", "ChainPath", "ChainRunner", "ChainWaiter", "ClientCall",
                         "Cluster", "ClusterNames", "ClusterNodes", "Connector", "ControlCall", "ControlChannel", "Fence", "LeaseWord",
-                        "LoopBack", "Membership", "NodeMetrics", "NodeOptions", "NodeStreams", "Recovery", "Resizing", "SessionCalls",
+                        "LoopBack", "Membership", "NodeCalls", "NodeMetrics", "NodeOptions", "Recovery", "Resizing", "SessionCalls",
                         "SessionCore", "SessionLife", "SessionOptions", "SessionTable", "SingleOperations", "SparePairs", "SystemClock",
                         "WaitPolicy", "WordWatcher");
     }

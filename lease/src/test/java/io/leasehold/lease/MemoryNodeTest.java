@@ -111,7 +111,6 @@ final class MemoryNodeTest {
         Granted lease = granted(client, exclusive(a, 64));
         pass(10 * MILLI - 1);
         assertThat(client.read(a, 64, lease.key())).isEqualTo(SUCCESS);
-        // One tick of the timing wheel later at most.
         pass(1024);
         assertThat(client.read(a, 64, lease.key())).isEqualTo(REFUSED);
         assertThat(fixture.counts().leases()).isZero();

@@ -7,8 +7,11 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.DeviceOptions;
@@ -19,6 +22,7 @@ import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -101,15 +105,33 @@ final class CallStreamTest {
     }
 
     @Test
-    void aRequestPastTheLimitCostsOnlyItsStream() {
+    void requestsOfAnyLengthReachTheEngine() {
         map.set(1, new byte[1]);
         ResidentCaller caller = (ResidentCaller) session.openHeap("map").caller().orElseThrow();
-        assertThat(caller.callEngine(StructureCalls.PROVIDER, new byte[ResidentCaller.REQUEST_BYTES_MAX], false, LONG))
-                .containsExactly(StructureCalls.DECLINED);
-        assertThatThrownBy(() -> caller.callEngine(StructureCalls.PROVIDER, new byte[ResidentCaller.REQUEST_BYTES_MAX + 1], false, LONG))
-                .isInstanceOfSatisfying(LeaseException.class, e -> assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE));
-        assertThat(caller.callEngine(StructureCalls.PROVIDER, new byte[0], false, LONG)).containsExactly(StructureCalls.DECLINED);
+        for (int length : new int[] {0, 1, 70_000, ResidentCaller.REQUEST_BYTES_MAX, ResidentCaller.REQUEST_BYTES_MAX + 1}) {
+            assertThat(caller.callEngine(StructureCalls.PROVIDER, new byte[length], false, LONG)).containsExactly(StructureCalls.DECLINED);
+        }
         assertThat(map.get(1)).hasSize(1);
+    }
+
+    /// Such a provider might block the loop that all sessions share.
+    @Test
+    void aCallOfAnotherProviderCostsOnlyTheEnginesStream() {
+        map.set(1, new byte[1]);
+        ResidentCaller caller = (ResidentCaller) session.openHeap("map").caller().orElseThrow();
+        assertThatThrownBy(() -> caller.callEngine(AwaitChange.PROVIDER, new byte[1], false, LONG))
+                .isInstanceOf(NodeUnavailableException.class).hasMessageContaining("the connection broke");
+        assertThat(map.get(1)).hasSize(1);
+    }
+
+    @Test
+    void moreReadersThanASessionHasCallsWaitForTheirTurn() throws Exception {
+        map.set(1, valueOf(1, 3));
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<byte[]> reader : threads.invokeAll(Collections.<Callable<byte[]>>nCopies(2 * Caller.CALLS_MAX, () -> map.get(1)))) {
+                assertThat(reader.get()).isEqualTo(valueOf(1, 3));
+            }
+        }
     }
 
     @Test

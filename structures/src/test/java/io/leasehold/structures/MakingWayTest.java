@@ -180,7 +180,9 @@ final class MakingWayTest {
             seats.set(0, PAGE);
             seats.set(1, PAGE, Duration.ofDays(1));
         }
-        Await.until(LONG, "the index has only the lasting entries", () -> bytesOf("expiry") == 11 * 112);
+        // Each tick at which some of them are due takes 64 bytes.
+        Await.until(LONG, "the index has only the lasting entries", () -> bytesOf("expiry") <= 11 * 112 + 3 * 64);
+        assertThat(bytesOf("expiry") - 11 * 112).isIn(64L, 128L, 192L);
         assertThat(client.map("seats", Codec.INT, Codec.BYTES).open()).hasSize(12);
         client.destroyMap("seats");
         assertThat(bytesOf("expiry")).isZero();

@@ -5,6 +5,7 @@ import static io.leasehold.lease.call.CallFixture.LONG;
 import static io.leasehold.lease.call.CallFixture.awaitCancelled;
 import static io.leasehold.lease.call.CallFixture.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
@@ -40,7 +41,11 @@ abstract class CallContract {
     private final CallFixture fixture;
 
     CallContract(DeviceOptions devices) {
-        fixture = new CallFixture(CallFixture.OPTIONS, devices);
+        this(new CallFixture(CallFixture.OPTIONS, devices));
+    }
+
+    CallContract(CallFixture fixture) {
+        this.fixture = fixture;
     }
 
     @AfterEach
@@ -66,7 +71,31 @@ abstract class CallContract {
             }
         }, Thread.ofPlatform()::start)).toList().forEach(CompletableFuture::join);
 
-        assertThat(fixture.callQueuePairs).hasSize(1);
+        assertThat(fixture.connections).hasSize(1);
+    }
+
+    /// The lead passes between platform threads and the worker, while callers time out and futures wait.
+    @Test
+    void blockingCallersOfBothKindsGetTheirOwnResponses_amidTimeouts() {
+        CompletableFuture<Boolean> wait = fixture.watch(Map.of(fixture.heap.root(), 0L));
+        IntStream.range(0, 24).mapToObj(seed -> CompletableFuture.runAsync(() -> {
+            SplittableRandom random = new SplittableRandom(seed);
+            for (int i = 0; i < Tier.of(100, 2000); i++) {
+                if (random.nextInt(10) == 0) {
+                    Duration timeout = Duration.ofNanos(random.nextInt(1, 2_000_000));
+                    assertThatThrownBy(() -> fixture.caller.callAndWait(ScriptedProvider.READING, HOLD, false, timeout))
+                            .isInstanceOf(NodeUnavailableException.class).hasMessageContaining("timeout");
+                } else {
+                    byte[] request = random(random, 2 * random.nextInt(1 << random.nextInt(12)));
+                    assertThat(fixture.caller.callAndWait(ScriptedProvider.READING, request, false, LONG)).isEqualTo(request);
+                }
+            }
+        }, seed % 2 == 0 ? Thread.ofPlatform()::start : Thread.ofVirtual()::start)).toList().forEach(CompletableFuture::join);
+
+        fixture.add(fixture.heap.root(), 1);
+        assertThat(wait.join()).isTrue();
+        List.copyOf(fixture.held).forEach(CallFixture::awaitCancelled);
+        assertThat(fixture.connections).hasSize(1);
     }
 
     @Test
@@ -121,7 +150,7 @@ abstract class CallContract {
         fixture.ping();
         assertThat(fixture.update(CallFixture.PING).join()).isEqualTo(CallFixture.PING);
         assertThat(fixture.held).isEmpty();
-        assertThat(fixture.callQueuePairs).hasSize(2);
+        assertThat(fixture.connections).hasSize(2);
     }
 
     @Test
@@ -155,7 +184,7 @@ abstract class CallContract {
                 default -> throw new AssertionError(failures.get(i));
             });
         }
-        assertThat(fixture.callQueuePairs).hasSizeGreaterThan(1);
+        assertThat(fixture.connections).hasSizeGreaterThan(1);
     }
 
     @Test
@@ -164,7 +193,7 @@ abstract class CallContract {
         ResourceCounts atClient = fixture.device.resources();
         Session session = fixture.connect();
         Caller caller = session.openHeap("heap").caller().orElseThrow();
-        assertThat(fixture.callQueuePairs).isEmpty();
+        assertThat(fixture.connections).isEmpty();
 
         CompletableFuture<byte[]> query = caller.query(ScriptedProvider.READING, HOLD, LONG);
         CompletableFuture<byte[]> update = caller.update(ScriptedProvider.SWAPPING, HOLD, LONG);

@@ -2,6 +2,7 @@ package io.leasehold.lease.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
@@ -16,6 +17,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.MemoryWindow;
 import io.leasehold.rdma.MemoryWindowType;
@@ -25,9 +27,15 @@ import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.ForwardingDevice;
+import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.reflect.InvocationTargetException;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -54,20 +62,21 @@ final class CallFixture implements AutoCloseable {
     final Session session;
     final RemoteHeap heap;
     final Caller caller;
-    /// The client's call queue pairs, oldest first.
-    final List<QueuePair> callQueuePairs = new CopyOnWriteArrayList<>();
+    /// What breaks each of the client's call connections, oldest first.
+    final List<AutoCloseable> connections = new CopyOnWriteArrayList<>();
+    final AtomicInteger readsWithBytes = new AtomicInteger();
     final BlockingQueue<CompletableFuture<byte[]>> held = new LinkedBlockingQueue<>();
-    /// Runs before the client creates a call queue pair.
+    /// Runs before the client creates a call connection.
     volatile Runnable beforeConnecting = () -> { };
 
     CallFixture(NodeOptions options, DeviceOptions devices) {
+        this(options, devices, false);
+    }
+
+    /// @param hasStreams false for the call queue pair, as on a card or to a node of 0.3.0
+    CallFixture(NodeOptions options, DeviceOptions devices, boolean hasStreams) {
         node = MemoryNode.start(options.withDevice(devices));
-        device = new ForwardingDevice(RdmaDevice.open(devices)) {
-            @Override
-            public ProtectionDomain allocateProtectionDomain() {
-                return new Domain(CallFixture.this, delegate().allocateProtectionDomain());
-            }
-        };
+        device = hasStreams ? new StreamingDevice(RdmaDevice.open(devices)) : new WatchedDevice(RdmaDevice.open(devices));
         session = connect();
         heap = session.openHeap("heap", 128);
         caller = heap.caller().orElseThrow();
@@ -121,12 +130,14 @@ final class CallFixture implements AutoCloseable {
         return changed;
     }
 
-    /// Breaks the client's latest call queue pair, unless the client has closed it already.
+    /// Breaks the client's latest call connection, unless the client has closed it already.
     void breakConnection() {
         try {
-            callQueuePairs.getLast().toError();
+            connections.getLast().close();
         } catch (RdmaException e) {
             assertThat(e.error()).isEqualTo(RdmaError.CLOSED);
+        } catch (Exception e) {
+            assertThat(e).isInstanceOf(IOException.class);
         }
     }
 
@@ -154,6 +165,62 @@ final class CallFixture implements AutoCloseable {
         ScriptedProvider.SCRIPTS.remove(principal);
     }
 
+    private class WatchedDevice extends ForwardingDevice {
+        WatchedDevice(RdmaDevice delegate) {
+            super(delegate);
+        }
+
+        @Override
+        public ProtectionDomain allocateProtectionDomain() {
+            return new Domain(CallFixture.this, delegate().allocateProtectionDomain());
+        }
+    }
+
+    private final class StreamingDevice extends WatchedDevice implements SoftwareDevice {
+        private final SoftwareDevice software;
+
+        StreamingDevice(RdmaDevice delegate) {
+            super(delegate);
+            software = (SoftwareDevice) delegate;
+        }
+
+        @Override
+        public ByteStream connectStream(EndpointAddress remote, byte[] privateData, Duration timeout) {
+            beforeConnecting.run();
+            ByteStream stream = software.connectStream(remote, privateData, timeout);
+            connections.add(((SocketChannel) stream.channel())::shutdownOutput);
+            return Reflection.newProxy(ByteStream.class, (_, method, arguments) -> {
+                try {
+                    Object result = method.invoke(stream, arguments);
+                    readsWithBytes.addAndGet(method.getName().equals("read") && (int) result > 0 ? 1 : 0);
+                    return result;
+                } catch (InvocationTargetException e) {
+                    throw e.getCause();
+                }
+            });
+        }
+
+        @Override
+        public void shareThread(QueuePair queuePair, int group) {
+            software.shareThread(queuePair, group);
+        }
+
+        @Override
+        public void holdAcknowledgements(QueuePair queuePair) {
+            software.holdAcknowledgements(queuePair);
+        }
+
+        @Override
+        public void pingRarely(QueuePair queuePair) {
+            software.pingRarely(queuePair);
+        }
+
+        @Override
+        public MemorySegment allocateSparse(long bytes, Arena arena) {
+            return software.allocateSparse(bytes, arena);
+        }
+    }
+
     private record Domain(CallFixture fixture, ProtectionDomain delegate) implements ProtectionDomain {
         @Override
         public MemoryRegion register(MemorySegment memory, Set<AccessFlag> access) {
@@ -172,7 +239,7 @@ final class CallFixture implements AutoCloseable {
             }
             fixture.beforeConnecting.run();
             QueuePair queuePair = delegate.createQueuePair(options);
-            fixture.callQueuePairs.add(queuePair);
+            fixture.connections.add(queuePair::toError);
             return queuePair;
         }
 

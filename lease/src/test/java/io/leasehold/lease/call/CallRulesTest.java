@@ -36,15 +36,23 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// The policy, failures and limits of calls, which do not depend on the link. The node's clock moves only when a test moves it.
+/// The policy, failures and limits of calls, on a queue pair and on a stream. The node's clock moves only when a test moves it.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@ParameterizedClass
+@EnumSource(names = {"LOCAL", "TCP"})
 final class CallRulesTest {
     private final AtomicLong clock = new AtomicLong();
     private volatile AccessPolicy policy = AccessPolicy.ALLOW_ALL;
-    private final CallFixture fixture = new CallFixture(
-            CallFixture.OPTIONS.withClock(clock::get).withPolicy((principal, target, rights) -> policy.allows(principal, target, rights)),
-            DeviceOptions.soft().withLinks(Link.LOCAL));
+    private final CallFixture fixture;
+
+    CallRulesTest(Link link) {
+        fixture = new CallFixture(CallFixture.OPTIONS.withClock(clock::get)
+                .withPolicy((principal, target, rights) -> policy.allows(principal, target, rights)), DeviceOptions.soft().withLinks(link),
+                link == Link.TCP);
+    }
 
     @AfterEach
     void close() {
@@ -124,7 +132,7 @@ final class CallRulesTest {
         assertThat(failureOf(fixture.caller.query(SWAPPING, PING, LONG))).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(Set.of(AccessRight.ATOMIC) + ", so it is an update");
         assertThatIllegalArgumentException().isThrownBy(() -> fixture.caller.query("x".repeat(65), PING, LONG).join());
-        assertThat(fixture.callQueuePairs).hasSize(1);
+        assertThat(fixture.connections).hasSize(1);
     }
 
     @Test
@@ -141,7 +149,7 @@ final class CallRulesTest {
         });
         assertThat(failureOf(fixture.update(PING))).isInstanceOf(OutcomeUnknownException.class).hasMessageNotContaining("secret");
         assertThat(failureOf(fixture.query(PING))).isInstanceOf(NodeUnavailableException.class);
-        assertThat(fixture.callQueuePairs).hasSize(1);
+        assertThat(fixture.connections).hasSize(1);
     }
 
     @Test
@@ -180,7 +188,7 @@ final class CallRulesTest {
         byte[] tooLong = new byte[Caller.PAYLOAD_BYTES_MAX + 1];
         String limit = "limit of " + Caller.PAYLOAD_BYTES_MAX;
         assertThatIllegalArgumentException().isThrownBy(() -> fixture.query(tooLong).join()).withMessageContaining(limit);
-        assertThat(fixture.callQueuePairs).isEmpty();
+        assertThat(fixture.connections).isEmpty();
 
         fixture.script(_ -> CompletableFuture.completedFuture(tooLong));
         assertThat(failureOf(fixture.query(PING))).isInstanceOf(IllegalArgumentException.class).hasMessageContaining(limit);
@@ -199,7 +207,7 @@ final class CallRulesTest {
             work.forEach(CallFixture::awaitCancelled);
             Await.until(LONG, "a slot is free", () -> fixture.query(PING).handle((_, failure) -> failure == null).join());
         }
-        assertThat(fixture.callQueuePairs).hasSize(1);
+        assertThat(fixture.connections).hasSize(1);
     }
 
     @Test
@@ -224,6 +232,6 @@ final class CallRulesTest {
         interrupted.cancel(false);
         fixture.ping();
         assertThat(fixture.query(medium).join()).hasSameSizeAs(medium);
-        assertThat(fixture.callQueuePairs).hasSize(1);
+        assertThat(fixture.connections).hasSize(1);
     }
 }

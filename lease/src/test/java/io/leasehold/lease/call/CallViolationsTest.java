@@ -102,10 +102,10 @@ final class CallViolationsTest {
 
     @Test
     void theNodeEnforcesTheLimitOnCalls() {
-        Outbox outbox = new Outbox(_ -> { });
+        Outbox outbox = new Outbox();
         for (long call = 0; call <= Caller.CALLS_MAX; call++) {
             // The announced byte never follows, so each call stays open.
-            outbox.put(new Request(call, READING, 1, false, 1));
+            outbox.put(new Outbox.Transfer(), new Request(call, READING, 1, false, 1));
         }
         try (CallConnection connection = connect(raw.id)) {
             Await.until(LONG, "the node has closed the connection", () -> {

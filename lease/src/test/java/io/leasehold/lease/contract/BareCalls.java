@@ -22,7 +22,7 @@ import java.util.concurrent.Semaphore;
 /// The call connection of a [BareClient], which sends any two-sided access unchecked. For one thread.
 final class BareCalls implements AutoCloseable {
     private final CallConnection connection;
-    private final Outbox outbox = new Outbox(_ -> { });
+    private final Outbox outbox = new Outbox();
     private final Semaphore completions = new Semaphore(0);
     private long lastCall;
     private Assembly response;
@@ -37,7 +37,7 @@ final class BareCalls implements AutoCloseable {
     /// Returns the status that a device would report, and copies the response to `into`.
     WorkCompletionStatus access(LeaseAccess access, MemorySegment into) {
         byte[] request = access.encode();
-        outbox.put(new CallFrame.Request(++lastCall, LeaseAccess.PROVIDER, 0, true, request.length), request);
+        outbox.put(new Outbox.Transfer(), new CallFrame.Request(++lastCall, LeaseAccess.PROVIDER, 0, true, request.length), request);
         status = null;
         try {
             while (status == null) {

@@ -98,10 +98,12 @@ public final class CallConnection implements AutoCloseable {
 
     /// Passes the frames that have arrived to `receiver`. It takes at most a full completion queue, because later completions signal again.
     ///
+    /// @return whether there was a completion
     /// @throws RdmaException if the connection has broken
     /// @throws MalformedMessageException if the peer has violated the protocol
-    public void receive(Receiver receiver) throws MalformedMessageException {
-        for (int left = completions.capacity(); left > 0 && completions.poll(completion); left--) {
+    public boolean receive(Receiver receiver) throws MalformedMessageException {
+        int left = completions.capacity();
+        for (; left > 0 && completions.poll(completion); left--) {
             if (!completion.succeeded()) {
                 throw new RdmaException(RdmaError.UNREACHABLE, "a work request ended with " + completion.status());
             } else if (completion.opcode() == WorkCompletionOpcode.SEND) {
@@ -112,6 +114,7 @@ public final class CallConnection implements AutoCloseable {
                 throw new MalformedMessageException("the peer may only SEND, but caused " + completion);
             }
         }
+        return left < completions.capacity();
     }
 
     private void deliver(int slot, int lengthBytes, Receiver receiver) throws MalformedMessageException {
@@ -127,24 +130,26 @@ public final class CallConnection implements AutoCloseable {
         creditsOwed++;
     }
 
-    /// Sends as much of `outbox` as credits and buffers allow, with one doorbell.
+    /// Sends as much of `outbox` as credits and buffers allow, with one doorbell. Returns whether it has sent anything.
     ///
     /// @throws RdmaException if the connection has broken
-    public void send(Outbox outbox) {
+    public boolean send(Outbox outbox) {
         while (sendsPosted - sendsCompleted < SENDS && hasMessage(outbox)) {
             int offset = offset(RECEIVES + (int) (sendsPosted % SENDS));
             ByteBuffer message = bytes.slice(offset, MESSAGE_BYTES);
             CallCodec.encodeHeader(creditsOwed, message);
-            batch.send(sendsPosted, buffers, offset, outbox.fill(message));
+            batch.send(sendsPosted, buffers, offset, outbox.fill(message, CallCodec.HEADER_BYTES));
             creditsOwed = 0;
             credits--;
             if (++sendsPosted % SIGNAL_INTERVAL != 0) {
                 batch.unsignalled();
             }
         }
-        if (batch.size() > 0) {
+        boolean hasMessages = batch.size() > 0;
+        if (hasMessages) {
             check(batch.post());
         }
+        return hasMessages;
     }
 
     private boolean hasMessage(Outbox outbox) {

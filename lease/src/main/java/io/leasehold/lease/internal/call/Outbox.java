@@ -2,85 +2,96 @@ package io.leasehold.lease.internal.call;
 
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
-import io.leasehold.lease.internal.protocol.CallFrame.Data;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
+import java.util.ArrayDeque;
 import java.util.List;
-import java.util.SequencedMap;
-import java.util.function.LongConsumer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// What one end has yet to send: at most one frame per call, with its payload. It packs them into messages. Not thread-safe.
+/// Holds what one end has yet to send, which is at most one frame per call, with its payload. It packs them into messages. Not thread-safe.
 ///
 /// Small, medium and large payloads wait in three lanes, which take turns to fill a message. A large payload thus delays a smaller one by
 /// a few messages only. Each lane sends one payload at a time, so the peer never buffers more than three incomplete ones.
 public final class Outbox {
+
     private static final int SMALL_BYTES_MAX = CallCodec.MESSAGE_BYTES;
     private static final int MEDIUM_BYTES_MAX = 1 << 20;
+    /// More than the frames around a payload usually take.
+    private static final int USUAL_OVERHEAD_BYTES = 128;
     private static final byte[] NO_PAYLOAD = {};
 
-    private final List<SequencedMap<Long, Transfer>> lanes = List.of(new LinkedHashMap<>(), new LinkedHashMap<>(), new LinkedHashMap<>());
-    private final LongConsumer onSent;
+    private final List<ArrayDeque<Transfer>> lanes = List.of(new ArrayDeque<>(), new ArrayDeque<>(), new ArrayDeque<>());
     private int firstLane;
+    private long pendingBytes;
 
-    private static final class Transfer {
-        final CallFrame frame;
-        final byte[] payload;
-        boolean hasStarted;
-        int sentBytes;
+    /// The place of one call in an outbox.
+    public static class Transfer {
 
-        Transfer(CallFrame frame, byte[] payload) {
-            this.frame = frame;
-            this.payload = payload;
+        /// `null` while it is not queued.
+        private @Nullable CallFrame frame;
+        private byte[] payload = NO_PAYLOAD;
+        private boolean hasStarted;
+        private int sentBytes;
+
+        /// Follows the copying of its frame and payload into messages.
+        protected void onSent() {
         }
-    }
-
-    /// Creates an empty outbox.
-    ///
-    /// @param onSent gets the number of each call whose frame and payload have been copied into messages
-    public Outbox(LongConsumer onSent) {
-        this.onSent = onSent;
     }
 
     /// Queues a frame in place of whatever its call has yet to send.
-    public void put(CallFrame frame) {
-        put(frame, NO_PAYLOAD);
+    public void put(Transfer transfer, CallFrame frame) {
+        put(transfer, frame, NO_PAYLOAD);
     }
 
     /// Queues a frame and its payload in place of whatever their call has yet to send.
-    public void put(CallFrame frame, byte[] payload) {
-        remove(frame.call());
-        int lane = payload.length <= SMALL_BYTES_MAX ? 0 : payload.length <= MEDIUM_BYTES_MAX ? 1 : 2;
-        lanes.get(lane).put(frame.call(), new Transfer(frame, payload));
+    public void put(Transfer transfer, CallFrame frame, byte[] payload) {
+        remove(transfer);
+        transfer.frame = frame;
+        transfer.payload = payload;
+        transfer.hasStarted = false;
+        transfer.sentBytes = 0;
+        laneOf(transfer).add(transfer);
+        pendingBytes += (long) USUAL_OVERHEAD_BYTES + payload.length;
     }
 
-    /// Drops whatever `call` has yet to send.
+    private ArrayDeque<Transfer> laneOf(Transfer transfer) {
+        return lanes.get(transfer.payload.length <= SMALL_BYTES_MAX ? 0 : transfer.payload.length <= MEDIUM_BYTES_MAX ? 1 : 2);
+    }
+
+    /// Drops whatever a call has yet to send.
     ///
     /// @return whether that included its frame, so that the peer has seen nothing of it
-    public boolean remove(long call) {
-        for (SequencedMap<Long, Transfer> lane : lanes) {
-            Transfer transfer = lane.remove(call);
-            if (transfer != null) {
-                return !transfer.hasStarted;
-            }
+    public boolean remove(Transfer transfer) {
+        if (transfer.frame == null) {
+            return false;
         }
-        return false;
+        laneOf(transfer).remove(transfer);
+        pendingBytes -= (long) USUAL_OVERHEAD_BYTES + transfer.payload.length;
+        transfer.frame = null;
+        transfer.payload = NO_PAYLOAD;
+        return !transfer.hasStarted;
     }
 
-    boolean isEmpty() {
-        return lanes.get(0).isEmpty() && lanes.get(1).isEmpty() && lanes.get(2).isEmpty();
+    public boolean isEmpty() {
+        return pendingBytes == 0;
     }
 
-    /// Writes frames after the header of `message`, and returns the length of the message.
-    int fill(ByteBuffer message) {
-        int position = CallCodec.HEADER_BYTES;
-        for (int i = 0; i < lanes.size(); i++) {
-            SequencedMap<Long, Transfer> lane = lanes.get((firstLane + i) % lanes.size());
-            while (!lane.isEmpty() && message.limit() - position >= CallCodec.FRAME_BYTES_MAX) {
-                Transfer transfer = lane.firstEntry().getValue();
-                position = writeNext(transfer, message, position);
+    /// About how long a message has to be to take everything.
+    long pendingBytes() {
+        return pendingBytes + CallCodec.FRAME_BYTES_MAX;
+    }
+
+    /// Writes frames into `message` from `start` to its limit, and returns their end.
+    int fill(ByteBuffer message, int start) {
+        int position = start;
+        for (int i = 0; i < lanes.size() && !isEmpty(); i++) {
+            ArrayDeque<Transfer> lane = lanes.get((firstLane + i) % lanes.size());
+            while (!lane.isEmpty() && message.limit() - position >= neededBytes(lane.getFirst(), position == start)) {
+                Transfer transfer = lane.getFirst();
+                position = write(transfer, message, position);
                 if (transfer.sentBytes == transfer.payload.length) {
-                    lane.pollFirstEntry();
-                    onSent.accept(transfer.frame.call());
+                    remove(transfer);
+                    transfer.onSent();
                 }
             }
         }
@@ -88,15 +99,24 @@ public final class Outbox {
         return position;
     }
 
-    private static int writeNext(Transfer transfer, ByteBuffer message, int position) {
-        if (!transfer.hasStarted) {
-            transfer.hasStarted = true;
-            return CallCodec.encode(transfer.frame, message, position);
-        }
-        int room = message.limit() - position - CallCodec.DATA_OVERHEAD_BYTES;
+    /// A small payload waits for the next message rather than being cut, since the node serves only a whole one in place.
+    private static int neededBytes(Transfer transfer, boolean isFirst) {
+        return isFirst || transfer.payload.length > SMALL_BYTES_MAX ? CallCodec.FRAME_BYTES_MAX
+                : Math.max(CallCodec.FRAME_BYTES_MAX, USUAL_OVERHEAD_BYTES + transfer.payload.length - transfer.sentBytes);
+    }
+
+    private static int write(Transfer transfer, ByteBuffer message, int start) {
+        CallFrame frame = Objects.requireNonNull(transfer.frame);
+        int position = transfer.hasStarted ? start : CallCodec.encode(frame, message, start);
+        transfer.hasStarted = true;
+        int room = Math.min(CallCodec.DATA_BYTES_MAX, message.limit() - position - CallCodec.DATA_OVERHEAD_BYTES);
         int length = Math.min(room, transfer.payload.length - transfer.sentBytes);
-        Data data = new Data(transfer.frame.call(), ByteBuffer.wrap(transfer.payload, transfer.sentBytes, length));
+        if (length == 0) {
+            return position;
+        }
+        position = CallCodec.encodeDataHeader(frame.call(), length, message, position);
+        message.put(position, transfer.payload, transfer.sentBytes, length);
         transfer.sentBytes += length;
-        return CallCodec.encode(data, message, position);
+        return position + length;
     }
 }

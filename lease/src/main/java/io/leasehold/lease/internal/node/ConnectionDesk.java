@@ -8,12 +8,11 @@ import io.leasehold.lease.internal.node.fabric.FabricPart;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.NodeSession;
-import io.leasehold.lease.internal.node.stream.NodeStreams;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.settings.Headroom;
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.stream.ByteStream;
@@ -57,7 +56,7 @@ final class ConnectionDesk {
     private final RequestDesk requests;
     private final NodeCalls calls;
     private final Headroom headroom;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final LongSupplier clock;
     private final Closer closer;
     private final AtomicLong serials = new AtomicLong();
@@ -69,7 +68,7 @@ final class ConnectionDesk {
     private boolean closed;
 
     ConnectionDesk(NodeFabric fabric, ControlLoop loop, SessionTable sessions, Servers servers, RequestDesk requests, NodeCalls calls,
-            Headroom headroom, TimingWheel<Runnable> wheel, LongSupplier clock, Closer closer) {
+            Headroom headroom, TimerQueue<Runnable> timerQueue, LongSupplier clock, Closer closer) {
         this.closer = closer;
         this.fabric = fabric;
         this.loop = loop;
@@ -78,7 +77,7 @@ final class ConnectionDesk {
         this.requests = requests;
         this.calls = calls;
         this.headroom = headroom;
-        this.wheel = wheel;
+        this.timerQueue = timerQueue;
         this.clock = clock;
     }
 
@@ -170,7 +169,7 @@ final class ConnectionDesk {
         CallConnection connection = new CallConnection(fabric.device(), fabric.controlDomain(), fabric.controlDomain()::createQueuePair);
         String refusal = decide(() -> {
             NodeSession session = sessions.find(hello.session());
-            return closed ? CLOSING : session == null ? UNKNOWN_SESSION : calls.add(session, connection);
+            return closed ? CLOSING : session == null || session.ended ? UNKNOWN_SESSION : calls.add(session, connection);
         });
         if (refusal != null) {
             connection.close();
@@ -191,8 +190,8 @@ final class ConnectionDesk {
         } else if (admit(request, hello) != null) {
             try {
                 ByteStream stream = streams.acceptStream();
-                if (decide(() -> add(hello.session(), stream)) != null) {
-                    NodeStreams.discard(stream);
+                if (decide(() -> add(hello, stream)) != null) {
+                    NodeCalls.discard(stream);
                 }
             } catch (RdmaException e) {
                 LOG.log(Level.DEBUG, "a client gave up while its stream was connected", e);
@@ -274,17 +273,14 @@ final class ConnectionDesk {
         server.queue.add(connection);
         Timer<Runnable> timer = new Timer<>(() -> timeOver(connection));
         timers.put(connection, timer);
-        wheel.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
+        timerQueue.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
         return null;
     }
 
-    private @Nullable String add(UUID id, ByteStream stream) {
-        NodeSession session = sessions.find(id);
-        if (closed || session == null || session.ended) {
-            return UNKNOWN_SESSION;
-        }
-        sessions.streams().add(session, calls.tenants().of(session), stream);
-        return null;
+    private @Nullable String add(ConnectionHello hello, ByteStream stream) {
+        NodeSession session = sessions.find(hello.session());
+        return closed || session == null || session.ended ? UNKNOWN_SESSION
+                : calls.add(session, stream, hello.index() == ConnectionHello.FOR_ENGINE);
     }
 
     private void timeOver(ControlConnection connection) {
@@ -301,7 +297,7 @@ final class ConnectionDesk {
         server.queue.remove(connection);
         Timer<Runnable> timer = timers.remove(connection);
         if (timer != null) {
-            wheel.cancel(timer);
+            timerQueue.cancel(timer);
         }
         NodeSession session = connection.session();
         if (session != null && session.connection == connection) {
@@ -338,7 +334,7 @@ final class ConnectionDesk {
         if (connection.isFailed() || connection.hasSentAll()) {
             drop(connection);
         } else if (timer != null && !timer.isSet()) {
-            wheel.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
+            timerQueue.set(timer, clock.getAsLong() + INTRODUCTION_TIMEOUT.toNanos());
         }
     }
 
@@ -357,6 +353,5 @@ final class ConnectionDesk {
         closed = true;
         List.copyOf(connections.keySet()).forEach(this::drop);
         calls.close();
-        closer.close(sessions.streams().closing(), () -> { });
     }
 }

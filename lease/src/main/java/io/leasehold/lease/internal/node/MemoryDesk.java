@@ -172,8 +172,8 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
 
     // ---- what a call may use
 
-    /// Authorises calls with the rights `access` on the heap or named memory `allocation`.
-    Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException {
+    @Override
+    public Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException {
         NodeHeap heap = heaps.get(allocation);
         Allocation space = heap != null ? heap.root() : namedById.get(allocation);
         if (space == null) {

@@ -22,7 +22,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.settings.Headroom;
-import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.internal.shared.ProcessLimits;
 import java.lang.System.Logger.Level;
@@ -53,10 +53,10 @@ public final class NodeControl implements ControlLoop.Turns {
     private final long epoch;
     private final NodeFabric fabric;
     private final LongSupplier clock;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final Servers servers;
     private final MemoryDesk memory;
-    private final EngineAuthoriser tenants;
+    private final EngineAuthoriser authoriser;
     private final SessionTable sessions;
     private final NodeReports reports;
     private final RequestDesk requests;
@@ -77,7 +77,7 @@ public final class NodeControl implements ControlLoop.Turns {
         epoch = self.epoch();
         this.fabric = fabric;
         clock = options.clock();
-        wheel = new TimingWheel<>(clock.getAsLong());
+        timerQueue = new TimerQueue<>();
         permissions = new Permissions(options.policy());
         reviewedNanos = clock.getAsLong();
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
@@ -86,16 +86,16 @@ public final class NodeControl implements ControlLoop.Turns {
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
-        tenants = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, wheel);
-        memory.onIdentify(new UnusedLocks(memory, wheel, clock, wallClock)::opened);
-        memory.onDestroy(tenants::discard);
-        NodeCalls calls = new NodeCalls(options, fabric, replication, tenants, memory::permitCalls, loop::tell, closer);
-        sessions = new SessionTable(options, epoch, fabric, wheel, servers, memory, calls, ledger, closer, loop::tell);
+        authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, timerQueue);
+        memory.onIdentify(new UnusedLocks(memory, timerQueue, clock, wallClock)::opened);
+        memory.onDestroy(authoriser::discard);
+        NodeCalls calls = new NodeCalls(options, fabric, replication, authoriser, loop::tell, closer);
+        sessions = new SessionTable(options, epoch, fabric, timerQueue, servers, memory, calls, ledger, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
-                new Seals(memory, sessions, tenants, fabric::atomics, wheel, clock), wallClock, loop::run);
-        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, new Headroom(ProcessLimits.OWN), wheel, clock,
-                closer);
+                new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), wallClock, loop::run);
+        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, new Headroom(ProcessLimits.OWN), timerQueue,
+                clock, closer);
     }
 
     private void evict(Allocation space) {
@@ -180,7 +180,7 @@ public final class NodeControl implements ControlLoop.Turns {
     public CompletableFuture<Boolean> reviewNow() {
         return loop.ask(() -> {
             review();
-            tenants.review();
+            authoriser.review();
             return turn();
         });
     }
@@ -235,7 +235,7 @@ public final class NodeControl implements ControlLoop.Turns {
         long now = clock.getAsLong();
         sessions.looked(now);
         servers.all().forEach(server -> server.expire(now));
-        wheel.expire(now, due);
+        timerQueue.expire(now, due);
         due.forEach(Runnable::run);
         due.clear();
         if (now - reviewedNanos >= REVIEW_NANOS) {
@@ -271,7 +271,7 @@ public final class NodeControl implements ControlLoop.Turns {
     @Override
     public long nextNanos() {
         List<Server> all = servers.all();
-        return Math.min(Math.min(wheel.nextNanos(), tidyNanos), all.size() == 1 ? all.getFirst().nextNanos() : Long.MAX_VALUE);
+        return Math.min(Math.min(timerQueue.nextNanos(), tidyNanos), all.size() == 1 ? all.getFirst().nextNanos() : Long.MAX_VALUE);
     }
 
     @Override

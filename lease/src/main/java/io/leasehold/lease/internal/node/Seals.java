@@ -14,7 +14,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.RefusedException;
-import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimerQueue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,22 +32,22 @@ final class Seals {
 
     private final MemoryDesk desk;
     private final SessionTable sessions;
-    private final EngineAuthoriser tenants;
+    private final EngineAuthoriser authoriser;
     private final Supplier<Atomics> atomics;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final LongSupplier clock;
     private final Map<NodeHeap, Held> held = new HashMap<>();
 
-    private record Held(long seal, TimingWheel.Timer<Runnable> lapse) {
+    private record Held(long seal, TimerQueue.Timer<Runnable> lapse) {
     }
 
-    Seals(MemoryDesk desk, SessionTable sessions, EngineAuthoriser tenants, Supplier<Atomics> atomics, TimingWheel<Runnable> wheel,
+    Seals(MemoryDesk desk, SessionTable sessions, EngineAuthoriser authoriser, Supplier<Atomics> atomics, TimerQueue<Runnable> timerQueue,
             LongSupplier clock) {
         this.desk = desk;
         this.sessions = sessions;
-        this.tenants = tenants;
+        this.authoriser = authoriser;
         this.atomics = atomics;
-        this.wheel = wheel;
+        this.timerQueue = timerQueue;
         this.clock = clock;
     }
 
@@ -56,9 +56,9 @@ final class Seals {
         if (request.isNew()) {
             begin(heap, request.seal());
         }
-        TimingWheel.Timer<Runnable> lapse = require(heap, request.seal()).lapse;
-        wheel.cancel(lapse);
-        wheel.set(lapse, clock.getAsLong() + TERM_NANOS);
+        TimerQueue.Timer<Runnable> lapse = require(heap, request.seal()).lapse;
+        timerQueue.cancel(lapse);
+        timerQueue.set(lapse, clock.getAsLong() + TERM_NANOS);
         return new Done();
     }
 
@@ -67,11 +67,11 @@ final class Seals {
         if (ReservedNames.ownerOf(heap.name()).isEmpty() || ReservedNames.idOf(heap.name()) == 0) {
             throw MemoryDesk.bad("heap '" + heap.name() + "' is no partition");
         }
-        if (held.putIfAbsent(heap, new Held(seal, new TimingWheel.Timer<>(() -> end(heap)))) != null) {
+        if (held.putIfAbsent(heap, new Held(seal, new TimerQueue.Timer<>(() -> end(heap)))) != null) {
             throw new RefusedException(Reason.CONFLICT, "another client is moving '" + heap.name() + "'");
         }
         heap.users().setSealed(true);
-        tenants.endAll(heap);
+        authoriser.endAll(heap);
         List.copyOf(heap.spaces()).forEach(sessions::evictWriters);
     }
 
@@ -85,7 +85,7 @@ final class Seals {
 
     Reply unseal(NodeSession session, Unseal request) throws RefusedException {
         NodeHeap heap = desk.heap(session, request.heap());
-        wheel.cancel(require(heap, request.seal()).lapse);
+        timerQueue.cancel(require(heap, request.seal()).lapse);
         end(heap);
         return new Done();
     }
@@ -93,12 +93,12 @@ final class Seals {
     private void end(NodeHeap heap) {
         held.remove(heap);
         heap.users().setSealed(false);
-        tenants.endAll(heap);
+        authoriser.endAll(heap);
     }
 
     Reply forward(NodeSession session, Forward request) throws RefusedException {
         NodeHeap heap = desk.heap(session, request.heap());
-        TimingWheel.Timer<Runnable> lapse = require(heap, request.seal()).lapse;
+        TimerQueue.Timer<Runnable> lapse = require(heap, request.seal()).lapse;
         if (request.table() != 0) {
             Allocation table = desk.heap(session, request.table()).root();
             long offset = request.offset();
@@ -106,13 +106,13 @@ final class Seals {
                 throw MemoryDesk.bad("offset " + offset + " is no word of the root");
             }
             // No client may still read the old copy when another finds the new one.
-            tenants.endAll(heap);
+            authoriser.endAll(heap);
             List.copyOf(heap.spaces()).forEach(sessions::evict);
             if (!swap(table.offset() + offset, request)) {
                 throw new RefusedException(Reason.CONFLICT, "the table no longer leads to '" + heap.name() + "'");
             }
         }
-        wheel.cancel(lapse);
+        timerQueue.cancel(lapse);
         held.remove(heap);
         desk.destroy(heap);
         return new Done();

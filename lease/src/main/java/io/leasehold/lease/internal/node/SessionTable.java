@@ -18,7 +18,6 @@ import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
-import io.leasehold.lease.internal.node.stream.NodeStreams;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
@@ -30,7 +29,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.settings.NodeSize;
 import io.leasehold.lease.internal.time.SystemClock;
-import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.rdma.RdmaException;
 import java.lang.System.Logger.Level;
 import java.util.Collection;
@@ -60,12 +59,11 @@ final class SessionTable {
     private final long epoch;
     private final LongSupplier clock;
     private final NodeFabric fabric;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final Servers servers;
     private final MemoryDesk memory;
     private final NodeCalls calls;
     private final ClientIndex clients;
-    private final NodeStreams streams;
     private final Leftovers leftovers;
     private final Closer closer;
     private final Quotas quotas;
@@ -78,18 +76,17 @@ final class SessionTable {
 
     /// @param epoch a number that no other run of this node has; not 0
     /// @param whenClosed has a task run on the control thread, from any other
-    SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimingWheel<Runnable> wheel, Servers servers,
+    SessionTable(NodeOptions options, long epoch, NodeFabric fabric, TimerQueue<Runnable> timerQueue, Servers servers,
             MemoryDesk memory, NodeCalls calls, Ledger ledger, Closer closer, Consumer<Runnable> whenClosed) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
-        this.wheel = wheel;
+        this.timerQueue = timerQueue;
         this.servers = servers;
         this.memory = memory;
         this.calls = calls;
         clients = new ClientIndex(new Permissions(options.policy()), ledger, options.clock());
-        streams = new NodeStreams(options.node());
-        leftovers = new Leftovers(wheel, options.clock());
+        leftovers = new Leftovers(timerQueue, options.clock());
         this.closer = closer;
         this.whenClosed = whenClosed;
         quotas = new Quotas(options.policy(), ledger);
@@ -108,10 +105,6 @@ final class SessionTable {
 
     ClientIndex clients() {
         return clients;
-    }
-
-    NodeStreams streams() {
-        return streams;
     }
 
     Quotas quotas() {
@@ -197,7 +190,7 @@ final class SessionTable {
         sessions.put(session.id, session);
         account.sessions().add(NodeSize.SESSION_HEAP_BYTES);
         servers.add(session);
-        calls.tenants().begin(session);
+        calls.authoriser().begin(session);
         if (client != null) {
             calls.delegations().add(session);
         } else {
@@ -205,7 +198,7 @@ final class SessionTable {
             clients.add(session);
         }
         session.see(clock.getAsLong());
-        wheel.set(session.term, session.seenNanos + options.sessionTerm().toNanos());
+        timerQueue.set(session.term, session.seenNanos + options.sessionTerm().toNanos());
         return session;
     }
 
@@ -252,9 +245,9 @@ final class SessionTable {
         long now = clock.getAsLong();
         if (ends - now > 0) {
             // Signs of life do not touch the timer: it looks for them when it is due.
-            wheel.set(session.term, ends);
+            timerQueue.set(session.term, ends);
         } else if (mayHaveSpoken(session) || absence(now, SystemClock.NANOS.getAsLong()) > 0) {
-            wheel.set(session.term, now + BEHIND_NANOS);
+            timerQueue.set(session.term, now + BEHIND_NANOS);
         } else {
             LOG.log(Level.DEBUG, "session {0} sent no heartbeat for {1}; it ends", session.id, options.sessionTerm());
             session.partition.activity.sessionFellSilent();
@@ -434,7 +427,7 @@ final class SessionTable {
         servers.commit();
         session.partition.demands.refuseAll(session, null, Reason.SESSION_ENDED, why);
         session.ended = true;
-        endCalls(session);
+        calls.end(session);
         // First, so that no extension succeeds of a lease whose range may be another's already.
         Activation.dropWords(session);
         servers.revoke(session.leases.sorted());
@@ -444,7 +437,7 @@ final class SessionTable {
         }
         leftovers.untilDone(() -> vacate(session));
         memory.freeAll(session);
-        wheel.cancel(session.term);
+        timerQueue.cancel(session.term);
         activating.remove(session);
         sessions.remove(session.id);
         session.account.sessions().add(-NodeSize.SESSION_HEAP_BYTES);
@@ -457,12 +450,6 @@ final class SessionTable {
         if (session.connection != null) {
             session.connection.leave();
         }
-    }
-
-    private void endCalls(NodeSession session) {
-        calls.end(session);
-        streams.end(session);
-        calls.tenants().end(session);
     }
 
     /// Frees what an ended session had of the device.
@@ -478,7 +465,7 @@ final class SessionTable {
     /// or not yet.
     void fence(NodeSession session) {
         session.ended = true;
-        endCalls(session);
+        calls.end(session);
         session.active = null;
         for (int index = 0; index < NodeSession.PATHS_MAX; index++) {
             DataPath path = session.paths[index];

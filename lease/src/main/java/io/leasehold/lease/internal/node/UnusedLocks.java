@@ -2,7 +2,7 @@ package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.memory.Allocation;
-import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimerQueue;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,15 +19,15 @@ final class UnusedLocks {
     private static final long PAUSE_MAX_NANOS = 32_000_000_000L;
 
     private final MemoryDesk desk;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final LongSupplier clock;
     private final InstantSource wallClock;
-    private final Map<Allocation, TimingWheel.Timer<Runnable>> timers = new HashMap<>();
+    private final Map<Allocation, TimerQueue.Timer<Runnable>> timers = new HashMap<>();
     private long greatestToken;
 
-    UnusedLocks(MemoryDesk desk, TimingWheel<Runnable> wheel, LongSupplier clock, InstantSource wallClock) {
+    UnusedLocks(MemoryDesk desk, TimerQueue<Runnable> timerQueue, LongSupplier clock, InstantSource wallClock) {
         this.desk = desk;
-        this.wheel = wheel;
+        this.timerQueue = timerQueue;
         this.clock = clock;
         this.wallClock = wallClock;
     }
@@ -42,9 +42,9 @@ final class UnusedLocks {
     }
 
     private void lookLater(Allocation lock, long pauseNanos) {
-        TimingWheel.Timer<Runnable> timer = new TimingWheel.Timer<>(() -> look(lock, pauseNanos));
-        Optional.ofNullable(timers.put(lock, timer)).ifPresent(wheel::cancel);
-        wheel.set(timer, clock.getAsLong() + pauseNanos);
+        TimerQueue.Timer<Runnable> timer = new TimerQueue.Timer<>(() -> look(lock, pauseNanos));
+        Optional.ofNullable(timers.put(lock, timer)).ifPresent(timerQueue::cancel);
+        timerQueue.set(timer, clock.getAsLong() + pauseNanos);
     }
 
     private void look(Allocation lock, long pauseNanos) {

@@ -5,16 +5,18 @@ import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.protocol.CallFrame.Aborted;
 import io.leasehold.lease.internal.protocol.CallFrame.Cancel;
 import io.leasehold.lease.internal.protocol.CallFrame.Data;
+import io.leasehold.lease.internal.protocol.CallFrame.Ping;
 import io.leasehold.lease.internal.protocol.CallFrame.Refused;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The bytes of the call protocol. A message is one SEND: a header and any number of frames, little-endian and without padding.
+/// The bytes of the call protocol. A message is one SEND, and a stream has only frames. All is little-endian and without padding.
 ///
 /// ```
 /// message  = version:u8 credits:u8 frame*
@@ -24,6 +26,7 @@ import java.util.List;
 /// Cancel   = 4:u8 call:u64
 /// Refused  = 5:u8 call:u64 reason:u8 detail:text
 /// Aborted  = 6:u8 call:u64 detail:text
+/// Ping     = 7:u8 call:u64
 /// text     = length:u16 utf8*
 /// ```
 public final class CallCodec {
@@ -34,17 +37,24 @@ public final class CallCodec {
     public static final int HEADER_BYTES = 2;
     /// What a [Data] frame takes besides its bytes.
     public static final int DATA_OVERHEAD_BYTES = 11;
+    public static final int DATA_BYTES_MAX = 0xffff;
     /// The longest frame other than [Data], which is a [Refused].
     public static final int FRAME_BYTES_MAX = 12 + ControlCodec.DETAIL_BYTES_MAX;
 
     private static final int VERSION = 1;
     private static final int PROVIDER_BYTES_MAX = 64;
-    private static final int REQUEST = 1;
-    private static final int RESPONSE = 2;
-    private static final int DATA = 3;
+    /// What a [Request] takes besides the name of its provider.
+    static final int REQUEST_BYTES = 24;
+    static final int RESPONSE_BYTES = 13;
+    /// The type and the call, with which each frame begins.
+    private static final int PREFIX_BYTES = 9;
+    static final int REQUEST = 1;
+    static final int RESPONSE = 2;
+    static final int DATA = 3;
     private static final int CANCEL = 4;
     private static final int REFUSED = 5;
     private static final int ABORTED = 6;
+    private static final int PING = 7;
 
     /// A decoded message.
     ///
@@ -78,11 +88,48 @@ public final class CallCodec {
             case Response(long call, int payloadBytes) -> out.u8(RESPONSE).u64(call).u32(payloadBytes);
             case Data(long call, ByteBuffer bytes) -> out.u8(DATA).u64(call).bytes(bytes);
             case Cancel(long call) -> out.u8(CANCEL).u64(call);
+            case Ping(long call) -> out.u8(PING).u64(call);
             case Refused(long call, Failed(Reason reason, String detail)) ->
                 out.u8(REFUSED).u64(call).u8(WireCode.of(reason)).text(detail, ControlCodec.DETAIL_BYTES_MAX);
             case Aborted(long call, String detail) -> out.u8(ABORTED).u64(call).text(detail, ControlCodec.DETAIL_BYTES_MAX);
         }
         return out.position();
+    }
+
+    /// Writes what precedes the bytes of a [Data] frame, and returns the position after it. It allocates nothing.
+    public static int encodeDataHeader(long call, int lengthBytes, ByteBuffer message, int position) {
+        message.order(ByteOrder.LITTLE_ENDIAN).put(position, (byte) DATA).putLong(position + 1, call)
+                .putChar(position + PREFIX_BYTES, (char) lengthBytes);
+        return position + DATA_OVERHEAD_BYTES;
+    }
+
+    /// How many bytes a stream has yet to bring, at least, before the frame at its position is whole; not positive if it is. A request with
+    /// a payload also waits for the frame behind it, which usually has all of that.
+    public static int missingBytes(ByteBuffer stream) {
+        int end = endOfFrame(stream.order(ByteOrder.LITTLE_ENDIAN), stream.position());
+        boolean awaitsNext = end <= stream.limit() && stream.get(stream.position()) == REQUEST && stream.getInt(end - Integer.BYTES) != 0;
+        return (awaitsNext ? endOfFrame(stream, end) : end) - stream.limit();
+    }
+
+    private static int endOfFrame(ByteBuffer stream, int start) {
+        return start + switch (start < stream.limit() ? stream.get(start) : 0) {
+            case REQUEST -> REQUEST_BYTES + lengthAt(stream, start + PREFIX_BYTES);
+            case RESPONSE -> RESPONSE_BYTES;
+            case DATA, ABORTED -> DATA_OVERHEAD_BYTES + lengthAt(stream, start + PREFIX_BYTES);
+            case REFUSED -> DATA_OVERHEAD_BYTES + 1 + lengthAt(stream, start + PREFIX_BYTES + 1);
+            default -> PREFIX_BYTES;
+        };
+    }
+
+    private static int lengthAt(ByteBuffer stream, int position) {
+        return position + Short.BYTES <= stream.limit() ? stream.getChar(position) : 0;
+    }
+
+    /// Takes the frame at the position of a stream, of which no bytes are [missing][#missingBytes].
+    public static CallFrame decodeFrame(ByteBuffer stream) throws MalformedMessageException {
+        CallFrame frame = frame(new MessageReader(stream, stream.position()));
+        stream.position(endOfFrame(stream, stream.position()));
+        return frame;
     }
 
     /// Reads a whole message, so that no frame of a malformed one takes effect.
@@ -108,6 +155,7 @@ public final class CallCodec {
             case RESPONSE -> new Response(call, payloadBytes(in));
             case DATA -> new Data(call, in.bytes());
             case CANCEL -> new Cancel(call);
+            case PING -> new Ping(call);
             case REFUSED -> new Refused(call, new Failed(in.oneOf(Reason.values(), WireCode::of), in.text(ControlCodec.DETAIL_BYTES_MAX)));
             case ABORTED -> new Aborted(call, in.text(ControlCodec.DETAIL_BYTES_MAX));
             default -> throw new MalformedMessageException("the call protocol has no frame of type " + type);

@@ -3,7 +3,7 @@ package io.leasehold.lease.internal.protocol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import java.nio.ByteBuffer;
 
-/// A part of a message on a call queue pair; [CallCodec] has the layouts.
+/// A part of a stream of calls, or of a message on a call queue pair; [CallCodec] has the layouts.
 ///
 /// The node ends each [Request] exactly once, even a cancelled one: with a whole [Response], or with [Refused] or [Aborted], which may
 /// also interrupt a response. Both ends therefore agree on how many calls are in flight.
@@ -36,5 +36,9 @@ public sealed interface CallFrame {
 
     /// The call ended without a response, and may have taken effect.
     record Aborted(long call, String detail) implements CallFrame {
+    }
+
+    /// Asks the node to send the same back. Only a stream carries it, since a queue pair has acknowledgements.
+    record Ping(long call) implements CallFrame {
     }
 }

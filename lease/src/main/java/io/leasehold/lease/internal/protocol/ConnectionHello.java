@@ -14,7 +14,7 @@ import java.util.UUID;
 /// ```
 ///
 /// @param role what the queue pair is for
-/// @param index which data queue pair it is, 0 to 255; 0 for a control or call queue pair
+/// @param index which data queue pair it is, 0 to 255; [#FOR_ENGINE] for a stream that carries only calls of the engine; else 0
 /// @param session the session that it belongs to; a data queue pair is refused unless the node knows it
 public record ConnectionHello(Role role, int index, UUID session) {
     /// What a queue pair is for.
@@ -25,9 +25,11 @@ public record ConnectionHello(Role role, int index, UUID session) {
         DATA,
         /// Calls, at a node with [Feature#CALLS].
         CALL,
-        /// No queue pair, but a stream of [StreamFrames], at a node with [Feature#STREAMS].
+        /// No queue pair, but a stream of calls, at a node with [Feature#STREAMS].
         STREAM
     }
+
+    public static final int FOR_ENGINE = 1;
 
     static final int BYTES = 24;
     private static final int MAGIC = 'L' << 24 | 'E' << 16 | 'A' << 8 | 'S';

@@ -27,8 +27,6 @@ public enum Feature {
     COPY(7),
     /// The node has a resident engine.
     RESIDENT(8),
-    /// The node accepts a stream of calls to that engine.
-    STREAMS(9),
     /// The node relinquishes leases and grants unlike ones in one request.
     EXCHANGE(10),
     /// The node keeps a roster of its cluster, and seals and forwards heaps.
@@ -40,7 +38,9 @@ public enum Feature {
     /// The node states its cluster, also to a client without a session, and decides about changes of its own listing.
     STANDING(14),
     /// The node tells what it keeps on its Java heap.
-    HEAP_USE(15);
+    HEAP_USE(15),
+    /// The node accepts streams of the frames of [CallCodec]. Bit 9 stood for the frames of 0.3.0, and stays unused.
+    STREAMS(16);
 
     private final int bit;
 
@@ -55,7 +55,7 @@ public enum Feature {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
                 case RESIDENT -> hasEngine;
-                case STREAMS -> hasEngine && isSoftware;
+                case STREAMS -> isSoftware;
                 default -> true;
             });
         }

@@ -16,7 +16,7 @@ final class WireCode {
             case CONTROL -> 0;
             case DATA -> 1;
             case CALL -> 2;
-            case STREAM -> 3;
+            case STREAM -> 4;
         };
     }
 

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 
 /// A session's caller, which also knows the shortest way to the node's resident engine. Thread-safe.
 public interface ResidentCaller extends Caller {
-    /// The longest request that a stream carries. A longer one needs [Caller#callAndWait]. A response may have 3 MiB on either.
+    /// The longest request on the engine's own stream. A longer one travels with the calls of providers.
     int REQUEST_BYTES_MAX = 256 << 10;
 
     /// Whether the node has a resident engine.
@@ -28,10 +28,11 @@ public interface ResidentCaller extends Caller {
     ///         not write the heap
     boolean visit(NoInline.Step<ResidentMemory, RuntimeException> work);
 
-    /// As [Caller#callAndWait]. Whenever the time is up, the calling thread asks `extension` for more, and gives up if that is zero.
+    /// As [Caller#callAndWait], but it waits for a place among the session's calls. Whenever the time is up, the calling thread asks
+    /// `extension` for more, and gives up if that is zero.
     byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension);
 
-    /// As [Caller#callAndWait]. A stream has a timeout of its own.
+    /// As [Caller#callAndWait]. The engine's stream has a timeout of its own.
     ///
     /// @return no bytes if the node has not passed the request on, because the heap is gone or the session may not use it
     byte[] callEngine(String provider, byte[] request, boolean isUpdate, Duration timeout);

@@ -1,2 +1,2 @@
-/// The system clock and a timing wheel.
+/// The system clock and a queue of timers.
 package io.leasehold.lease.internal.time;

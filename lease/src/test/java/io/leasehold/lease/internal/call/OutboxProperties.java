@@ -20,17 +20,24 @@ import net.jqwik.api.Property;
 
 final class OutboxProperties {
     private final List<Long> sent = new ArrayList<>();
-    private final Outbox outbox = new Outbox(sent::add);
+    private final Outbox outbox = new Outbox();
     private final Map<Long, Assembly> received = new HashMap<>();
     private final ByteBuffer message = ByteBuffer.wrap(new byte[CallCodec.MESSAGE_BYTES]);
 
-    private void put(long call, byte[] payload) {
-        outbox.put(new Response(call, payload.length), payload);
+    private Outbox.Transfer put(long call, byte[] payload) {
+        Outbox.Transfer transfer = new Outbox.Transfer() {
+            @Override
+            protected void onSent() {
+                sent.add(call);
+            }
+        };
+        outbox.put(transfer, new Response(call, payload.length), payload);
+        return transfer;
     }
 
     private void transferOneMessage() throws MalformedMessageException {
         CallCodec.encodeHeader(0, message);
-        for (CallFrame frame : CallCodec.decode(message.slice(0, outbox.fill(message))).frames()) {
+        for (CallFrame frame : CallCodec.decode(message.slice(0, outbox.fill(message, CallCodec.HEADER_BYTES))).frames()) {
             if (frame instanceof Response response) {
                 received.put(frame.call(), new Assembly(response.payloadBytes()));
             } else {
@@ -81,12 +88,12 @@ final class OutboxProperties {
 
     @Example
     void removingTellsWhetherThePeerHasSeenTheCall() throws MalformedMessageException {
-        put(1, new byte[100_000]);
-        put(2, new byte[100_000]);
+        Outbox.Transfer first = put(1, new byte[100_000]);
+        Outbox.Transfer second = put(2, new byte[100_000]);
         transferOneMessage();
 
-        assertThat(outbox.remove(1)).isFalse();
-        assertThat(outbox.remove(2)).isTrue();
+        assertThat(outbox.remove(first)).isFalse();
+        assertThat(outbox.remove(second)).isTrue();
         assertThat(outbox.isEmpty()).isTrue();
     }
 }

@@ -51,6 +51,7 @@ final class RecordedCallProtocolTest {
         assertRecorded(new Cancel(CALL), "04 0807060504030201");
         assertRecorded(new Refused(CALL, new Failed(Reason.NO_SUCH_NAME, "é")), "05 0807060504030201 07 0200 c3a9");
         assertRecorded(new Aborted(CALL, "x"), "06 0807060504030201 0100 78");
+        assertRecorded(new CallFrame.Ping(CALL), "07 0807060504030201");
     }
 
     @Test
@@ -58,6 +59,10 @@ final class RecordedCallProtocolTest {
         assertThat(new ConnectionHello(ConnectionHello.Role.CALL, 0, new UUID(1, 2)).encode())
                 .isEqualTo(bytes("5341454c 0100 02 00 0100000000000000 0200000000000000"));
         assertThat(Feature.decode(bytes("04"))).containsExactly(Feature.CALLS);
+        assertThat(new ConnectionHello(ConnectionHello.Role.STREAM, ConnectionHello.FOR_ENGINE, new UUID(1, 2)).encode())
+                .isEqualTo(bytes("5341454c 0100 04 01 0100000000000000 0200000000000000"));
+        assertThat(Feature.decode(bytes("000201"))).containsExactly(Feature.STREAMS);
+        assertThat(Feature.encode(true, true, true)[1] & 2).as("the offer of the streams of 0.3.0").isZero();
         assertThat(List.of(CallCodec.RECEIVES, CallCodec.MESSAGE_BYTES)).containsExactly(16, 16_384);
     }
 

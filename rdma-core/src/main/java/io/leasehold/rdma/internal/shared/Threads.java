@@ -17,6 +17,8 @@ public final class Threads {
     private static final Workers WAITERS = Workers.overflowing(WORKERS_MAX, true);
     private static final Workers LISTENERS = Workers.overflowing(WORKERS_MAX, true);
     private static final Workers CALLBACKS = Workers.overflowing(WORKERS_MAX, false);
+    /// Each connection has one such job at most.
+    private static final Workers READERS = Workers.overflowing(Integer.MAX_VALUE, true);
     private static final ThreadLocal<Boolean> IS_VITAL = ThreadLocal.withInitial(() -> false);
 
     /// Runs jobs in the background, under one name.
@@ -45,6 +47,11 @@ public final class Threads {
     /// For jobs that wait at a node on behalf of a caller.
     public static Starter waiter(String name) {
         return job -> WAITERS.start(name, job);
+    }
+
+    /// For jobs that read a connection on behalf of all its callers.
+    public static Starter reader(String name) {
+        return job -> READERS.start(name, job);
     }
 
     /// For jobs that last as long as a listener of the application.

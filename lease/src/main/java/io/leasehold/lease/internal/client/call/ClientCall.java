@@ -1,90 +1,111 @@
 package io.leasehold.lease.internal.client.call;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.lease.internal.client.control.CallbackQueue;
+import io.leasehold.lease.internal.call.Assembly;
+import io.leasehold.lease.internal.call.Outbox;
 import io.leasehold.lease.internal.client.control.SessionState;
-import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.time.SystemClock;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// One call at the client. Its response, its timeout and its cancellation race to end it, and the first one wins. Thread-safe.
-final class ClientCall {
+/// Holds one call at the client. Its response, its timeout and its cancellation race to end it, and the first one wins. Thread-safe.
+abstract class ClientCall extends Outbox.Transfer {
+
     /// One atomic step leaves QUEUED, so a call that was reported as not sent is never sent afterwards.
     private enum Phase { QUEUED, SENT, ENDED }
 
-    private final Request request;
-    private final byte[] payload;
-    private final SessionState state;
-    /// `null` if a thread waits for the call, so that nothing else depends on its future.
-    private final @Nullable CallbackQueue callbacks;
-    private final long startNanos = SystemClock.NANOS.getAsLong();
-    private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.QUEUED);
-    private final CompletableFuture<byte[]> future = new CompletableFuture<>();
+    final String provider;
+    final long allocation;
+    final boolean isUpdate;
+    final byte[] payload;
+    final long startNanos;
+    volatile long deadlineNanos;
+    // Only the holder of its connection's turn uses these two.
+    /// Its number in that connection.
+    int id;
+    @Nullable Assembly response;
 
-    ClientCall(Request request, byte[] payload, SessionState state, @Nullable CallbackQueue callbacks) {
-        this.request = request;
+    private final SessionState state;
+    private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.QUEUED);
+
+    ClientCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state) {
+        this.provider = provider;
+        this.allocation = allocation;
+        this.isUpdate = isUpdate;
         this.payload = payload;
         this.state = state;
-        this.callbacks = callbacks;
+        startNanos = SystemClock.NANOS.getAsLong();
     }
 
-    Request request() {
-        return request;
+    /// Passes on the result, of which one part is `null`. It runs once, and must not block.
+    abstract void complete(byte @Nullable [] result, @Nullable RuntimeException failure);
+
+    /// Follows its deadline, on the timer's thread, and may do so again.
+    abstract void expire();
+
+    /// Whether a thread waits for it that may read for all calls.
+    boolean mayLead() {
+        return false;
     }
 
-    byte[] payload() {
-        return payload;
+    /// Has that thread lead, and returns true, if it is waiting now.
+    boolean promote() {
+        return false;
     }
 
-    CompletableFuture<byte[]> future() {
-        return future;
-    }
-
-    String operation() {
-        return "call of '" + request.provider() + "'";
+    final String operation() {
+        return "call of '" + provider + "'";
     }
 
     /// Returns false if the call has ended and must not be sent.
-    boolean markSent() {
+    final boolean markSent() {
         return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
     }
 
     /// Ends the call because its owner has completed the future. Returns whether the node has to be told.
-    boolean abandon() {
+    final boolean abandon() {
         return phase.getAndSet(Phase.ENDED) == Phase.SENT;
     }
 
-    void succeed(byte[] response) {
+    final void succeed(byte[] result) {
         if (phase.getAndSet(Phase.ENDED) != Phase.ENDED) {
-            complete(() -> future.complete(response));
+            complete(result, null);
         }
     }
 
-    void refuse(Failed failure) {
+    final void refuse(Failed failure) {
         if (phase.getAndSet(Phase.ENDED) != Phase.ENDED) {
-            RuntimeException refusal = state.exception(operation(), failure, elapsedNanos());
-            complete(() -> future.completeExceptionally(refusal));
+            complete(null, state.exception(operation(), failure, elapsedNanos()));
         }
+    }
+
+    /// Ends the call because it has no connection.
+    final void fail(String why, @Nullable Throwable cause) {
+        if (state.isOpen()) {
+            lose(cause == null ? why : why + " (" + cause.getMessage() + ")", cause);
+            return;
+        }
+        // A closed session throws IllegalStateException, but another thread may close it while this call is waiting.
+        RuntimeException end = state.exception(operation());
+        lose(end instanceof LeaseException typed ? typed : LeaseExpiredException.of(String.valueOf(end.getMessage()), end),
+                "the session ended", end);
     }
 
     /// Ends the call without a response from the node. Returns whether it was in flight.
-    boolean lose(String why, @Nullable Throwable cause) {
+    final boolean lose(String why, @Nullable Throwable cause) {
         return lose(NodeUnavailableException.of(prefix() + why + "; it changed nothing: try again", cause), why, cause);
     }
 
-    /// As [#lose(String, Throwable)], with the failure to report if the call cannot have changed anything.
-    boolean lose(LeaseException withoutEffect, String why, @Nullable Throwable cause) {
+    private boolean lose(LeaseException withoutEffect, String why, @Nullable Throwable cause) {
         Phase before = phase.getAndSet(Phase.ENDED);
         if (before != Phase.ENDED) {
-            LeaseException failure = before == Phase.SENT && request.isUpdate()
+            complete(null, before == Phase.SENT && isUpdate
                     ? OutcomeUnknownException.of(prefix() + why + "; it may have taken effect or yet do so: check before retrying", cause)
-                    : withoutEffect;
-            complete(() -> future.completeExceptionally(failure));
+                    : withoutEffect);
         }
         return before == Phase.SENT;
     }
@@ -95,15 +116,5 @@ final class ClientCall {
 
     private long elapsedNanos() {
         return SystemClock.NANOS.getAsLong() - startNanos;
-    }
-
-    /// The caller's dependent actions must run neither on the connection's thread nor on the timer's.
-    private void complete(Runnable completion) {
-        if (callbacks == null) {
-            completion.run();
-        } else {
-            callbacks.add(completion);
-            callbacks.runApart();
-        }
     }
 }

@@ -1,15 +1,19 @@
 package io.leasehold.lease.internal.client.call;
 
+import com.google.common.base.Preconditions;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,15 +22,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The ways on which a session calls its node. Each connects when it is first used. Thread-safe.
+/// Leads the calls of a session to its node. Thread-safe.
+///
+/// Those of the engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader here.
 public final class SessionCalls {
     /// A session that is hardly used is done sooner without a further connection.
     private static final int OPERATIONS_BEFORE_STREAM = 16;
 
     private final Connector connector;
-    private final CallChannel channel;
-    private final CallStream stream;
-    private final LongAdder directCalls = new LongAdder();
+    private final SessionState state;
+    private final CallbackQueue callbacks;
+    private final CallClient providers;
+    private final CallClient engine;
+    private final LongAdder started = new LongAdder();
     private final AtomicLong deferred = new AtomicLong();
 
     /// Creates them.
@@ -34,8 +42,13 @@ public final class SessionCalls {
     /// @param deadlines by when a request that is made now must have its response
     public SessionCalls(Connector connector, SessionState state, CallbackQueue callbacks, LongSupplier deadlines) {
         this.connector = connector;
-        channel = new CallChannel(() -> connector.connectCalls(deadlines.getAsLong()), state, callbacks);
-        stream = new CallStream(connector::connectStream, state, SystemClock.NANOS, connector.streamTimeout().toNanos());
+        this.state = state;
+        this.callbacks = callbacks;
+        long silenceNanos = connector.streamTimeout().toNanos();
+        providers = new CallClient(() -> connector.hasStreams() ? new StreamPipe(connector.connectStream(false, deadlines.getAsLong()))
+                : new QueuePairPipe(connector.connectCalls(deadlines.getAsLong())), state, SystemClock.NANOS, silenceNanos, false);
+        engine = new CallClient(() -> new StreamPipe(connector.connectStream(true, deadlines.getAsLong())), state, SystemClock.NANOS,
+                silenceNanos, true);
     }
 
     /// The caller whose target is the heap or named memory with the id `allocation`.
@@ -45,24 +58,24 @@ public final class SessionCalls {
 
     /// How many calls the session has started.
     public long started() {
-        return channel.started() + stream.started() + directCalls.sum();
+        return started.sum();
     }
 
     /// Fails all calls and disconnects, without waiting. The session's state must say that it has ended.
     public void close() {
-        channel.close();
-        stream.close();
+        providers.close();
+        engine.close();
     }
 
     /// Whether a call may still use the session's device.
     public boolean isBusy() {
-        return channel.isBusy();
+        return providers.isBusy();
     }
 
     private final class Target implements ResidentCaller {
         private final long allocation;
         private final @Nullable Entrance entrance;
-        private final boolean hasStream = connector.hasStreams();
+        private final boolean hasStream = connector.hasStreams() && hasEngine();
 
         Target(long allocation, @Nullable Entrance entrance) {
             this.allocation = allocation;
@@ -71,22 +84,36 @@ public final class SessionCalls {
 
         @Override
         public CompletableFuture<byte[]> query(String provider, byte[] request, Duration timeout) {
-            return channel.start(allocation, provider, request, false, timeout);
+            return start(provider, request, false, timeout);
         }
 
         @Override
         public CompletableFuture<byte[]> update(String provider, byte[] request, Duration timeout) {
-            return channel.start(allocation, provider, request, true, timeout);
+            return start(provider, request, true, timeout);
+        }
+
+        private CompletableFuture<byte[]> start(String provider, byte[] request, boolean isUpdate, Duration timeout) {
+            count(provider, request);
+            return new FutureCall(provider, allocation, isUpdate, request, state, providers, callbacks).start(SystemClock.nanosOf(timeout));
+        }
+
+        private void count(String provider, byte[] request) {
+            CallCodec.checkProviderName(provider);
+            Preconditions.checkArgument(request.length <= PAYLOAD_BYTES_MAX, "a request of %s bytes exceeds the limit of %s bytes",
+                    request.length, PAYLOAD_BYTES_MAX);
+            started.increment();
         }
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
+            providers.requireRoom(provider);
             return callAndWait(provider, request, isUpdate, timeout, () -> Duration.ZERO);
         }
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension) {
-            return channel.callAndWait(allocation, provider, request, isUpdate, timeout, extension);
+            count(provider, request);
+            return providers.call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), extension);
         }
 
         @Override
@@ -106,7 +133,7 @@ public final class SessionCalls {
 
         @Override
         public boolean isWorthTheStream(int operations) {
-            return stream.isConnected() || deferred.addAndGet(operations) > OPERATIONS_BEFORE_STREAM;
+            return engine.isConnected() || deferred.addAndGet(operations) > OPERATIONS_BEFORE_STREAM;
         }
 
         @Override
@@ -116,14 +143,20 @@ public final class SessionCalls {
 
         @Override
         public byte[] callEngine(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-            if (hasStream) {
-                return stream.call(allocation, request, isUpdate);
+            if (entrance != null) {
+                started.increment();
+                return entrance.call(allocation, request);
             }
-            if (entrance == null) {
-                return callAndWait(provider, request, isUpdate, timeout);
+            try {
+                // A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
+                if (!hasStream || request.length > REQUEST_BYTES_MAX || Threads.isVital()) {
+                    return callAndWait(provider, request, isUpdate, timeout, () -> Duration.ZERO);
+                }
+                started.increment();
+                return engine.call(provider, allocation, isUpdate, request, CallClient.UNLIMITED_NANOS, () -> Duration.ZERO);
+            } catch (AccessDeniedException _) {
+                return new byte[0];
             }
-            directCalls.increment();
-            return entrance.call(allocation, request);
         }
     }
 }

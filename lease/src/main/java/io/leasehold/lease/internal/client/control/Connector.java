@@ -203,12 +203,12 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         }
     }
 
-    /// Whether the session can call the node's resident engine on a stream.
+    /// Whether the session can call on streams.
     public boolean hasStreams() {
         return isOffered(Feature.STREAMS) && device instanceof SoftwareDevice && (link == Link.TCP || link == Link.SHARED_MEMORY);
     }
 
-    /// How long a stream waits for a connection, or for the node's next bytes.
+    /// How long a stream waits for the node's next bytes, and that of the engine for its connection.
     public Duration streamTimeout() {
         return streamTimeout;
     }
@@ -216,8 +216,9 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     /// Connects a stream, if the session [has them][#hasStreams()].
     ///
     /// @throws RdmaException if there is no connection in time
-    public ByteStream connectStream() {
-        return ((SoftwareDevice) device).connectStream(node, new ConnectionHello(Role.STREAM, 0, session).encode(), streamTimeout);
+    public ByteStream connectStream(boolean isForEngine, long deadlineNanos) {
+        ConnectionHello hello = new ConnectionHello(Role.STREAM, isForEngine ? ConnectionHello.FOR_ENGINE : 0, session);
+        return ((SoftwareDevice) device).connectStream(node, hello.encode(), isForEngine ? streamTimeout : left(deadlineNanos));
     }
 
     /// The way to the resident engine of a node on the local link, if there is one.

@@ -1,32 +1,34 @@
 package io.leasehold.lease.internal.node.call;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.call.Assembly;
 import io.leasehold.lease.internal.call.Outbox;
+import io.leasehold.lease.internal.node.call.SessionPermits.Scope;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.CallFrame.Aborted;
 import io.leasehold.lease.internal.protocol.CallFrame.Cancel;
 import io.leasehold.lease.internal.protocol.CallFrame.Data;
+import io.leasehold.lease.internal.protocol.CallFrame.Ping;
 import io.leasehold.lease.internal.protocol.CallFrame.Refused;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.protocol.RefusedException;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Takes the calls of one connection through their stages: assembling the request, authorising it, waiting for the provider, and sending
@@ -35,24 +37,29 @@ final class CallDispatcher {
     private static final Set<AccessRight> READ_ONLY = Set.of(AccessRight.READ);
 
     private final Providers providers;
-    private final Permits permits;
+    private final SessionPermits permits;
     private final Delegation delegation;
     private final LeaseAccesses leaseAccesses;
-    private final EngineCalls engine;
     private final BufferQuota quota;
-    private final LongAdder served;
     private final Executor connectionThread;
     /// A call stays here until its last frame has left the outbox, so the limit on calls also bounds the outbox.
-    private final Map<Long, OpenCall> calls = new LinkedHashMap<>();
-    private final Outbox outbox = new Outbox(this::sent);
-    /// While the Java heap is short, calls start only when the client has taken the long responses of earlier ones.
-    private final SequencedMap<OpenCall, Supplier<CompletableFuture<byte[]>>> held = new LinkedHashMap<>();
+    private final Map<Long, OpenCall> calls = new HashMap<>();
+    private final Outbox outbox = new Outbox();
+    private final Outbox.Transfer ping = new Outbox.Transfer();
+    /// The calls that lack a permit. At most one question is outstanding, so a session cannot flood the control thread. While the Java
+    /// heap is short, calls also wait here until the client has taken the long responses of earlier ones.
+    private final SequencedSet<OpenCall> waiting = new LinkedHashSet<>();
+    private boolean isAsking;
     private int longResponses;
 
-    private static final class OpenCall {
+    private final class OpenCall extends Outbox.Transfer {
+
         final Request request;
-        /// Set while the request is arriving.
+        /// Set until the provider has the request.
         @Nullable Assembly assembly;
+        @Nullable CallProvider provider;
+        /// `null` for a two-sided access, whose lease is the authority.
+        @Nullable Scope scope;
         /// Set while the provider is working.
         @Nullable CompletableFuture<byte[]> work;
         BufferQuota.Reservation reserved = BufferQuota.Reservation.NONE;
@@ -61,18 +68,27 @@ final class CallDispatcher {
         OpenCall(Request request) {
             this.request = request;
         }
+
+        @Override
+        protected void onSent() {
+            calls.remove(request.call());
+            release(this);
+        }
     }
 
-    CallDispatcher(Providers providers, Permits permits, Delegation delegation, LeaseAccesses leaseAccesses, EngineCalls engine,
-            BufferQuota quota, LongAdder served, Executor connectionThread) {
-        this.delegation = delegation;
-        this.leaseAccesses = leaseAccesses;
-        this.engine = engine;
+    CallDispatcher(Providers providers, SessionPermits permits, Delegation delegation, LeaseAccesses leaseAccesses,
+            Executor connectionThread) {
         this.providers = providers;
         this.permits = permits;
-        this.quota = quota;
-        this.served = served;
+        this.delegation = delegation;
+        this.leaseAccesses = leaseAccesses;
         this.connectionThread = connectionThread;
+        quota = new BufferQuota(permits.payer());
+    }
+
+    /// Whether a call waits for a permit, or for the client to read.
+    boolean isBusy() {
+        return !waiting.isEmpty() || !outbox.isEmpty();
     }
 
     Outbox outbox() {
@@ -85,7 +101,7 @@ final class CallDispatcher {
         switch (frame) {
             case Request request -> open(request);
             case Data data -> {
-                if (call != null && call.assembly != null) {
+                if (call != null && call.assembly != null && !call.assembly.isComplete()) {
                     call.assembly.append(data.bytes());
                     authoriseIfComplete(call, call.assembly);
                 }
@@ -95,6 +111,7 @@ final class CallDispatcher {
                     end(call, new Aborted(frame.call(), "the client withdrew the call"));
                 }
             }
+            case Ping _ -> outbox.put(ping, frame);
             case Response _, Refused _, Aborted _ -> throw new MalformedMessageException("the client sent a frame that only nodes send");
         }
     }
@@ -117,66 +134,96 @@ final class CallDispatcher {
         if (!assembly.isComplete()) {
             return;
         }
-        call.assembly = null;
         Request request = call.request;
-        if (LeaseAccesses.serves(request.provider())) {
-            // The lease is the authority, so the policy has been asked already.
-            start(call, () -> leaseAccesses.serve(request.provider(), assembly.payload()));
+        if (permits.isEngine(request.provider())) {
+            call.scope = new Scope(request.allocation(), SessionPermits.ENGINE);
+        } else if (!LeaseAccesses.serves(request.provider()) && !findRights(call, assembly.payload())) {
             return;
         }
-        if (engine.serves(request.provider())) {
-            start(call, () -> engine.serve(request, assembly.payload()));
-            return;
-        }
-        served.increment();
-        CallProvider provider;
-        Set<AccessRight> rights;
-        try {
-            provider = providers.named(request.provider());
-            rights = Set.copyOf(provider.rights(assembly.payload()));
-            if (rights.isEmpty()) {
-                throw new IllegalStateException("the provider asks for no right");
-            }
-        } catch (RuntimeException | Error e) {
-            end(call, ProviderFailure.beforeStart(request, e));
-            return;
-        }
-        if (request.isUpdate() || rights.equals(READ_ONLY)) {
-            permits.authorise(request.call(), new Permits.Applicant(new Permits.Scope(request.allocation(), AccessBits.mask(rights)),
-                    permit -> start(call, () -> provider.serve(permit.admit(assembly.payload(), delegation))),
-                    refusal -> refuse(call, refusal)));
-        } else {
-            // The client would report a lost response as a call without effect.
-            refuse(call, new RefusedException(Reason.BAD_REQUEST, "the request needs " + rights + ", so it is an update and not a query"));
+        if (mustHold() || (isAsking && isBehindFirst(call)) || !tryStart(call)) {
+            waiting.add(call);
+            startWaiting();
         }
     }
 
-    // The action that is attached to the future only queues a task, so nothing reads the stage that it returns.
-    @SuppressWarnings("FutureReturnValueIgnored")
-    private void start(OpenCall call, Supplier<CompletableFuture<byte[]>> work) {
-        if (mustHold()) {
-            held.put(call, work);
-            return;
-        }
+    /// Returns false if it has ended the call.
+    private boolean findRights(OpenCall call, byte[] payload) {
+        permits.session.calls.increment();
         try {
-            call.work = Objects.requireNonNull(work.get(), "the provider returned no future");
-            // A response that is there already must count before the next call starts.
-            Executor finisher = call.work.isDone() ? Runnable::run : connectionThread;
-            call.work.whenComplete((response, failure) -> finisher.execute(() -> finish(call, response, failure)));
+            CallProvider provider = providers.named(call.request.provider());
+            Set<AccessRight> rights = Set.copyOf(provider.rights(payload));
+            if (rights.isEmpty()) {
+                throw new IllegalStateException("the provider asks for no right");
+            }
+            // The client would report a lost response as a call without effect.
+            Preconditions.checkArgument(call.request.isUpdate() || rights.equals(READ_ONLY),
+                    "the request needs %s, so it is an update and not a query", rights);
+            call.provider = provider;
+            call.scope = new Scope(call.request.allocation(), AccessBits.mask(rights));
+            return true;
         } catch (RuntimeException | Error e) {
-            end(call, ProviderFailure.afterStart(call.request, e));
+            end(call, ProviderFailure.beforeStart(call.request, e));
+            return false;
         }
+    }
+
+    /// The permit for which earlier calls wait may just have been granted.
+    private boolean isBehindFirst(OpenCall call) {
+        return !waiting.isEmpty() && Objects.equals(waiting.getFirst().scope, call.scope);
     }
 
     private boolean mustHold() {
         return longResponses > 0 && quota.isShort();
     }
 
-    private void startHeld() {
-        while (!held.isEmpty() && !mustHold()) {
-            Map.Entry<OpenCall, Supplier<CompletableFuture<byte[]>>> first = held.pollFirstEntry();
-            start(first.getKey(), first.getValue());
+    private void startWaiting() {
+        while (!isAsking && !waiting.isEmpty() && !mustHold()) {
+            OpenCall first = waiting.getFirst();
+            if (tryStart(first)) {
+                waiting.remove(first);
+            } else {
+                isAsking = true;
+                permits.ask(Objects.requireNonNull(first.scope), refusal -> connectionThread.execute(() -> decided(first, refusal)));
+            }
         }
+    }
+
+    private void decided(OpenCall call, @Nullable RefusedException refusal) {
+        isAsking = false;
+        if (refusal != null && waiting.contains(call)) {
+            refuse(call, refusal);
+        }
+        startWaiting();
+    }
+
+    /// Returns false if the call lacks its permit.
+    private boolean tryStart(OpenCall call) {
+        Request request = call.request;
+        byte[] payload = Objects.requireNonNull(call.assembly).payload();
+        try {
+            CompletableFuture<byte[]> work;
+            if (call.scope == null) {
+                work = leaseAccesses.serve(request.provider(), payload);
+            } else if (call.provider == null) {
+                byte[] response = permits.respond(request.allocation(), payload, request.isUpdate());
+                work = response == null ? null : CompletableFuture.completedFuture(response);
+            } else {
+                Permit permit = permits.find(call.scope);
+                work = permit == null ? null
+                        : Objects.requireNonNull(call.provider.serve(permit.admit(payload, delegation)), "the provider returned no future");
+            }
+            if (work == null) {
+                return false;
+            }
+            call.assembly = null;
+            call.work = work;
+            // A response that is there already must count before the next call starts.
+            Executor finisher = work.isDone() ? Runnable::run : connectionThread;
+            CompletableFuture<byte[]> _ = work.whenComplete((response, failure) -> finisher.execute(() -> finish(call, response, failure)));
+        } catch (RuntimeException | Error e) {
+            end(call, ProviderFailure.afterStart(request, e));
+        }
+        return true;
     }
 
     private void finish(OpenCall call, byte @Nullable [] response, @Nullable Throwable failure) {
@@ -197,7 +244,7 @@ final class CallDispatcher {
             call.reserved = quota.reserveResponse(response.length);
             call.hasLongResponse = response.length > CallCodec.MESSAGE_BYTES;
             longResponses += call.hasLongResponse ? 1 : 0;
-            outbox.put(new Response(call.request.call(), response.length), response);
+            outbox.put(call, new Response(call.request.call(), response.length), response);
         } catch (RefusedException e) {
             // The provider has done its work, so only a query can still be refused as a call without effect.
             long id = call.request.call();
@@ -211,24 +258,21 @@ final class CallDispatcher {
 
     private void end(OpenCall call, CallFrame last) {
         release(call);
-        outbox.put(last);
-    }
-
-    private void sent(long id) {
-        release(Objects.requireNonNull(calls.remove(id)));
+        outbox.put(call, last);
     }
 
     /// Gives up whatever the call holds in its current stage.
     private void release(OpenCall call) {
-        permits.withdraw(call.request.call());
         quota.release(call.reserved);
         call.reserved = BufferQuota.Reservation.NONE;
-        held.remove(call);
+        if (!waiting.isEmpty()) {
+            waiting.remove(call);
+        }
         if (call.hasLongResponse) {
             call.hasLongResponse = false;
             longResponses--;
             // The outbox may be filling a message.
-            connectionThread.execute(this::startHeld);
+            connectionThread.execute(this::startWaiting);
         }
         call.assembly = null;
         CompletableFuture<byte[]> work = call.work;

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node.call;
 
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
@@ -14,14 +15,15 @@ import io.leasehold.lease.internal.node.memory.CheckedMemory;
 import io.leasehold.lease.internal.node.memory.EngineHeapLock;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
-import io.leasehold.rdma.RdmaException;
+import io.leasehold.lease.internal.time.TimerQueue;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import io.leasehold.rdma.internal.shared.Threads;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -33,17 +35,18 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it, or for good if
-/// that is stateful. Only the control thread uses this class, except for the methods that end in `Soon` or `SoonIfIdle`.
+/// that is stateful. Only the control thread uses this class, except for [#providerName] and [#endSoonIfIdle].
 ///
 /// The control thread asks the policy again after each term, so a call neither waits for it nor reads a clock.
 public final class EngineAuthoriser {
-    private static final System.Logger LOG = System.getLogger(EngineAuthoriser.class.getName());
     /// A session works one-sidedly on further heaps, as far as their structures allow it.
-    private static final int TENANCIES_MAX = 4096;
+    private static final int PERMITS_MAX = 4096;
+    /// How long a session relies on the policy's consent, unless the node's leases are shorter.
+    private static final Duration PERMIT_TERM = Duration.ofSeconds(1);
     /// What an engine takes of the Java heap with its buffers.
     private static final int ENGINE_BYTES = 12 << 10;
 
-    /// The heaps of the node.
+    /// The heaps of the node, and its other targets of calls.
     public interface Heaps {
         @Nullable NodeHeap findHeap(long id);
 
@@ -54,10 +57,13 @@ public final class EngineAuthoriser {
         List<Span> extentForChore(NodeHeap heap, HeapKind kind, long minBytes);
 
         CacheMemory caches();
+
+        /// Checks the target of a provider's call, and asks the policy for the rights `access`.
+        Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException;
     }
 
     private record Engine(EngineHeapLock residence, ResidentMemory memory, Resident resident, EngineChores chores, Charge charge,
-            Set<EnginePermit> tenancies) {
+            Set<EnginePermit> permits) {
     }
 
     private final @Nullable ResidentProvider provider = ResidentProvider.load();
@@ -67,23 +73,23 @@ public final class EngineAuthoriser {
     private final Heaps heaps;
     private final Permissions permissions;
     private final Executor controlThread;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final EngineChores.Host choresHost;
     private final Timer<Runnable> reviews = new Timer<>(this::review);
-    private final Map<NodeSession, SessionEngines> tenants = new HashMap<>();
+    private final Map<NodeSession, SessionPermits> bySession = new HashMap<>();
     private final Map<NodeHeap, Engine> engines = new LinkedHashMap<>();
 
     public EngineAuthoriser(NodeOptions options, long epoch, NodeFabric fabric, Heaps heaps, Executor controlThread,
-            TimingWheel<Runnable> wheel) {
+            TimerQueue<Runnable> timerQueue) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
         this.heaps = heaps;
         permissions = new Permissions(options.policy());
         this.controlThread = controlThread;
-        this.wheel = wheel;
+        this.timerQueue = timerQueue;
         choresHost = new EngineChores.Host(controlThread,
-                MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), wheel, heaps, options.clock());
+                MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), timerQueue, heaps, options.clock());
     }
 
     /// The name of the node's resident engine, or `null` if it has none.
@@ -91,29 +97,33 @@ public final class EngineAuthoriser {
         return provider == null ? null : provider.name();
     }
 
+    private Duration permitTerm() {
+        return Comparators.min(PERMIT_TERM, options.maxTerm());
+    }
+
     Heaps heaps() {
         return heaps;
     }
 
     public void begin(NodeSession session) {
-        SessionEngines tenant = new SessionEngines(session, this);
-        tenants.put(session, tenant);
+        SessionPermits owner = new SessionPermits(session, this, controlThread, permitTerm(), options.clock());
+        bySession.put(session, owner);
         if (provider != null && fabric.isSoftware()) {
-            LocalEngineRegistry.add(epoch, session.id, tenant);
+            LocalEngineRegistry.add(epoch, session.id, owner);
         }
     }
 
-    /// The tenant of a session that has not ended.
-    public SessionEngines of(NodeSession session) {
-        return Objects.requireNonNull(tenants.get(session));
+    /// The permits of a session that has not ended.
+    SessionPermits of(NodeSession session) {
+        return Objects.requireNonNull(bySession.get(session));
     }
 
     /// No engine does anything for the session after this has returned.
-    public void end(NodeSession session) {
-        SessionEngines tenant = tenants.remove(session);
-        if (tenant != null) {
+    void end(NodeSession session) {
+        SessionPermits owner = bySession.remove(session);
+        if (owner != null) {
             LocalEngineRegistry.remove(epoch, session.id);
-            tenant.tenancies().forEach(tenancy -> end(tenant, tenancy, false));
+            owner.permits().forEach(permit -> end(owner, permit, false));
         }
     }
 
@@ -122,7 +132,7 @@ public final class EngineAuthoriser {
         Engine engine = engines.get(heap);
         if (engine != null) {
             engine.chores.review();
-            List.copyOf(engine.tenancies).forEach(tenancy -> end(of(tenancy.session), tenancy, false));
+            List.copyOf(engine.permits).forEach(permit -> end(of(permit.session), permit, false));
         }
     }
 
@@ -147,36 +157,26 @@ public final class EngineAuthoriser {
         }
     }
 
-    void admitSoon(SessionEngines tenant, long allocation, Runnable decided) {
-        controlThread.execute(() -> {
-            try {
-                admit(tenant, allocation);
-            } catch (RdmaException e) {
-                LOG.log(System.Logger.Level.WARNING, "the device has no loopback queue pair for calls, so clients work one-sidedly", e);
-            }
-            decided.run();
-        });
-    }
-
-    private void admit(SessionEngines tenant, long allocation) {
+    /// Gives the session a permit for the engine of a heap, if it may have one.
+    void admit(SessionPermits owner, long allocation) {
         NodeHeap heap = heaps.findHeap(allocation);
-        if (provider == null || heap == null || tenant.session.ended || tenant.find(allocation) != null
-                || tenant.tenancies().size() == TENANCIES_MAX || !permissions.mayOpen(tenant.session, heap.target())) {
+        if (provider == null || heap == null || owner.session.ended || owner.find(allocation) != null
+                || owner.permits().size() == PERMITS_MAX || !permissions.mayOpen(owner.session, heap.target())) {
             return;
         }
         Engine engine = engines.get(heap);
         if (engine == null) {
-            if (tenant.payer().budget().isExhausted()) {
+            if (owner.payer().budget().isExhausted()) {
                 return;
             }
             engine = attach(provider, heap);
             engines.put(heap, engine);
         }
-        EnginePermit tenancy = new EnginePermit(tenant.session, heap, engine.residence, engine.memory,
-                engine.resident.admit(tenant.payer()), this);
-        tenancy.setMayWrite(permissions.mayCallUpdates(tenant.session, heap.target()));
-        engine.tenancies.add(tenancy);
-        tenant.add(tenancy);
+        EnginePermit permit = new EnginePermit(owner.session, heap, engine.residence, engine.memory,
+                engine.resident.admit(owner.payer()), this);
+        permit.setMayWrite(permissions.mayCallUpdates(owner.session, heap.target()));
+        engine.permits.add(permit);
+        owner.add(permit);
         reviewLater();
     }
 
@@ -191,42 +191,42 @@ public final class EngineAuthoriser {
         return new Engine(residence, memory, from.attach(memory), chores, charge, new LinkedHashSet<>());
     }
 
-    void endSoonIfIdle(EnginePermit tenancy) {
+    void endSoonIfIdle(EnginePermit permit) {
         controlThread.execute(() -> {
-            if (tenancy.isAdmitted()) {
-                end(of(tenancy.session), tenancy, true);
+            if (permit.isAdmitted()) {
+                end(of(permit.session), permit, true);
             }
         });
     }
 
-    private void end(SessionEngines tenant, EnginePermit tenancy, boolean onlyIfIdle) {
-        if (tenancy.end(onlyIfIdle)) {
-            tenant.remove(tenancy);
-            Engine engine = Objects.requireNonNull(engines.get(tenancy.heap));
-            engine.tenancies.remove(tenancy);
-            if (engine.tenancies.isEmpty() && engine.resident.isStateful()) {
-                tenancy.heap.recallResident();
-            } else if (engine.tenancies.isEmpty()) {
-                detach(tenancy.heap);
+    private void end(SessionPermits owner, EnginePermit permit, boolean onlyIfIdle) {
+        if (permit.end(onlyIfIdle)) {
+            owner.remove(permit);
+            Engine engine = Objects.requireNonNull(engines.get(permit.heap));
+            engine.permits.remove(permit);
+            if (engine.permits.isEmpty() && engine.resident.isStateful()) {
+                permit.heap.recallResident();
+            } else if (engine.permits.isEmpty()) {
+                detach(permit.heap);
             }
         }
     }
 
-    /// Asks the policy again about all tenancies, and ends those that their sessions never came back to.
+    /// Asks the policy again about all permits, and ends those that their sessions never came back to.
     public void review() {
-        for (EnginePermit tenancy : engines.values().stream().flatMap(engine -> engine.tenancies.stream()).toList()) {
-            tenancy.setMayWrite(permissions.mayCallUpdates(tenancy.session, tenancy.heap.target()));
-            boolean mayRead = permissions.mayOpen(tenancy.session, tenancy.heap.target());
-            if (!mayRead || tenancy.review()) {
-                end(of(tenancy.session), tenancy, mayRead);
+        for (EnginePermit permit : engines.values().stream().flatMap(engine -> engine.permits.stream()).toList()) {
+            permit.setMayWrite(permissions.mayCallUpdates(permit.session, permit.heap.target()));
+            boolean mayRead = permissions.mayOpen(permit.session, permit.heap.target());
+            if (!mayRead || permit.review()) {
+                end(of(permit.session), permit, mayRead);
             }
         }
         reviewLater();
     }
 
     private void reviewLater() {
-        if (!reviews.isSet() && engines.values().stream().anyMatch(engine -> !engine.tenancies.isEmpty())) {
-            wheel.set(reviews, options.clock().getAsLong() + NodeCalls.permitTerm(options).toNanos());
+        if (!reviews.isSet() && engines.values().stream().anyMatch(engine -> !engine.permits.isEmpty())) {
+            timerQueue.set(reviews, options.clock().getAsLong() + permitTerm().toNanos());
         }
     }
 }

@@ -7,8 +7,8 @@ import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.resident.Chores;
 import io.leasehold.lease.internal.resident.Declined;
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -38,7 +38,8 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     /// What the engines of a node share.
     ///
     /// @param worker runs one job after the other
-    record Host(Executor controlThread, Executor worker, TimingWheel<Runnable> wheel, EngineAuthoriser.Heaps heaps, LongSupplier clock) {
+    record Host(Executor controlThread, Executor worker, TimerQueue<Runnable> timerQueue, EngineAuthoriser.Heaps heaps,
+            LongSupplier clock) {
     }
 
     EngineChores(NodeHeap heap, EngineHeapLock residence, long firstAddress, Host host) {
@@ -78,7 +79,7 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
         host.controlThread.execute(() -> {
             if (!isClosed) {
                 timed = chore;
-                host.wheel.set(timer, nanos);
+                host.timerQueue.set(timer, nanos);
             }
         });
     }
@@ -143,7 +144,7 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     void close() {
         isClosed = true;
         review();
-        host.wheel.cancel(timer);
+        host.timerQueue.cancel(timer);
         host.heaps.caches().remove(heap);
     }
 }

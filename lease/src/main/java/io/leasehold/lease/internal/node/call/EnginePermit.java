@@ -19,22 +19,22 @@ final class EnginePermit implements EngineHeapLock.Guest {
     private final EngineHeapLock residence;
     private final ResidentMemory memory;
     private final Resident.Client client;
-    private final EngineAuthoriser tenants;
+    private final EngineAuthoriser authoriser;
     private volatile boolean isAdmitted = true;
     private volatile boolean mayWrite;
     private volatile boolean wasReviewed;
 
     EnginePermit(NodeSession session, NodeHeap heap, EngineHeapLock residence, ResidentMemory memory, Resident.Client client,
-            EngineAuthoriser tenants) {
+            EngineAuthoriser authoriser) {
         this.session = session;
         this.heap = heap;
         this.residence = residence;
         this.memory = memory;
         this.client = client;
-        this.tenants = tenants;
+        this.authoriser = authoriser;
     }
 
-    /// Returns false if the tenancy has ended, and the engine has not seen the request.
+    /// Returns false if the permit has ended, and the engine has not seen the request.
     boolean serve(ByteBuffer request, boolean isUpdate, GrowingBuffer response) {
         boolean isIdle;
         residence.enter(this);
@@ -48,12 +48,12 @@ final class EnginePermit implements EngineHeapLock.Guest {
             residence.leave();
         }
         if (isIdle) {
-            tenants.endSoonIfIdle(this);
+            authoriser.endSoonIfIdle(this);
         }
         return true;
     }
 
-    /// Returns what `work` does, or false without running it if the tenancy has ended or may not write.
+    /// Returns what `work` does, or false without running it if the permit has ended or may not write.
     boolean visit(NoInline.Step<ResidentMemory, RuntimeException> work) {
         residence.enter(this);
         try {
@@ -76,7 +76,7 @@ final class EnginePermit implements EngineHeapLock.Guest {
 
     @Override
     public List<Span> supply(HeapKind kind, long minBytes, long preferredBytes) {
-        return tenants.heaps().extentsAtHand(session, heap, kind, minBytes, preferredBytes);
+        return authoriser.heaps().extentsAtHand(session, heap, kind, minBytes, preferredBytes);
     }
 
     // The control thread calls the rest.

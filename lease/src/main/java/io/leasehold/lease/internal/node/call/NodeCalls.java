@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.node.call;
 
-import com.google.common.collect.Comparators;
 import com.google.common.collect.LinkedListMultimap;
 import com.google.common.collect.ListMultimap;
 import io.leasehold.lease.NodeOptions;
@@ -9,122 +8,159 @@ import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
-import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.Feature;
-import io.leasehold.lease.internal.protocol.RefusedException;
-import java.time.Duration;
+import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The call connections of a node, and the providers that they share. Only the control thread uses it.
+/// Keeps the call connections of a node, and the providers and loops that they share. Only the control thread uses it.
 public final class NodeCalls {
-    /// How long a connection reuses the policy's consent, unless the node's leases are shorter.
-    private static final Duration PERMIT_TERM = Duration.ofSeconds(1);
-    /// One connection of a session is in use. The others are closing, which a paused client can delay.
+
+    private static final System.Logger LOG = System.getLogger(NodeCalls.class.getName());
+    /// One connection of a session is in use for each purpose. The others are closing, which a paused client or a provider can delay.
     private static final int CONNECTIONS_MAX = 4;
 
-    /// Checks a call's target and asks the policy, on the control thread.
-    @FunctionalInterface
-    public interface Authority {
-        Permit permit(NodeSession session, long allocation, int access) throws RefusedException;
-    }
-
-    private final Authority authority;
+    private final String threadName;
     private final Executor controlThread;
     private final Closer closer;
     private final NodeFabric fabric;
     private final Delegations delegations;
-    private final EngineAuthoriser tenants;
-    private final Duration permitTerm;
-    private final LongSupplier clock;
+    private final EngineAuthoriser authoriser;
     private final Providers providers;
     private final boolean isDurable;
-    private final ListMultimap<NodeSession, CallServer> servers = LinkedListMultimap.create();
+    private final ListMultimap<Slot, ServedConnection> connections = LinkedListMultimap.create();
+    /// The kernel needs about as much time for a call of the engine as the loop does.
+    private final int loopsMax = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    private final List<StreamLoop> engineLoops = new ArrayList<>();
+    private int nextLoop;
 
-    /// @param replication the provider of a durable node
-    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, EngineAuthoriser tenants,
-            Authority authority, Executor controlThread, Closer closer) {
-        providers = new Providers(replication);
-        isDurable = replication != null;
-        this.tenants = tenants;
-        this.fabric = fabric;
-        delegations = new Delegations(fabric, options.clock());
-        this.authority = authority;
-        this.controlThread = controlThread;
-        this.closer = closer;
-        permitTerm = permitTerm(options);
-        clock = options.clock();
+    private record Slot(NodeSession session, boolean isForEngine) {
     }
 
-    static Duration permitTerm(NodeOptions options) {
-        return Comparators.min(PERMIT_TERM, options.maxTerm());
+    /// @param replication the provider of a durable node
+    public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, EngineAuthoriser authoriser,
+            Executor controlThread, Closer closer) {
+        threadName = "leasehold-node-" + options.node();
+        providers = new Providers(replication);
+        isDurable = replication != null;
+        this.authoriser = authoriser;
+        this.fabric = fabric;
+        delegations = new Delegations(fabric, options.clock());
+        this.controlThread = controlThread;
+        this.closer = closer;
     }
 
     /// What the node offers, as private data.
     public byte[] features() {
-        return Feature.encode(isDurable, tenants.providerName() != null, fabric.isSoftware());
+        return Feature.encode(isDurable, authoriser.providerName() != null, fabric.isSoftware());
     }
 
-    public EngineAuthoriser tenants() {
-        return tenants;
+    public EngineAuthoriser authoriser() {
+        return authoriser;
     }
 
     public Delegations delegations() {
         return delegations;
     }
 
-    /// Takes over a connection that is about to be accepted, in place of the session's previous one.
+    /// Takes over a queue pair that is about to be accepted, in place of the session's previous connection.
     ///
     /// @return why the node refuses it, or `null`
     public @Nullable String add(NodeSession session, CallConnection connection) {
-        end(session);
-        if (servers.get(session).size() >= CONNECTIONS_MAX) {
-            return CONNECTIONS_MAX + " earlier call queue pairs of the session are still being closed; try again later";
+        Slot slot = new Slot(session, false);
+        String refusal = vacate(slot);
+        if (refusal == null) {
+            CallServer server = new CallServer(connection, thread -> dispatcher(session, thread));
+            keep(slot, server);
+            server.start();
         }
-        CallServer server = new CallServer(connection);
-        Permits permits = new Permits(scope -> permit(session, scope), controlThread, server, permitTerm, clock);
-        servers.put(session, server);
-        LeaseAccesses accesses = new LeaseAccesses(session, fabric, controlThread);
-        EngineCalls engine = new EngineCalls(tenants.providerName(), tenants.of(session), server);
-        BufferQuota quota = new BufferQuota(session.account.payer());
-        server.start(new CallDispatcher(providers, permits, delegations.of(session), accesses, engine, quota, session.calls, server),
-                () -> controlThread.execute(() -> servers.get(session).remove(server)));
-        return null;
+        return refusal;
     }
 
-    private Permit permit(NodeSession session, Permits.Scope scope) throws RefusedException {
-        if (session.ended) {
-            throw new RefusedException(Reason.SESSION_ENDED, "the session has ended");
+    /// As for a queue pair. A provider may block, so a stream has a loop of its own unless it is for the engine alone.
+    public @Nullable String add(NodeSession session, ByteStream stream, boolean isForEngine) {
+        Slot slot = new Slot(session, isForEngine);
+        String engine = isForEngine ? authoriser.providerName() : null;
+        String refusal = isForEngine && engine == null ? "the node has no resident engine" : vacate(slot);
+        if (refusal != null) {
+            return refusal;
         }
-        return authority.permit(session, scope.allocation(), scope.access());
+        try {
+            StreamLoop loop = isForEngine ? nextEngineLoop() : new StreamLoop(threadName + "-providers", SystemClock.NANOS, false);
+            ServedStream served = new ServedStream(stream, loop, authoriser.of(session), engine, thread -> dispatcher(session, thread),
+                    SystemClock.NANOS);
+            keep(slot, served);
+            loop.add(served);
+            return null;
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.WARNING, "the node could not start an event loop, and closes a stream", e);
+            return "the node could not start an event loop";
+        }
     }
 
-    /// Cancels the calls of `session` and closes its connection, without waiting.
+    private StreamLoop nextEngineLoop() throws IOException {
+        if (nextLoop == engineLoops.size()) {
+            engineLoops.add(new StreamLoop(threadName + "-calls-" + nextLoop, SystemClock.NANOS, true));
+        }
+        StreamLoop loop = engineLoops.get(nextLoop);
+        nextLoop = (nextLoop + 1) % loopsMax;
+        return loop;
+    }
+
+    private @Nullable String vacate(Slot slot) {
+        connections.get(slot).forEach(this::stop);
+        return connections.get(slot).size() < CONNECTIONS_MAX ? null
+                : CONNECTIONS_MAX + " earlier call connections of the session are still being closed; try again later";
+    }
+
+    private CallDispatcher dispatcher(NodeSession session, Executor connectionThread) {
+        return new CallDispatcher(providers, authoriser.of(session), delegations.of(session),
+                new LeaseAccesses(session, fabric, controlThread), connectionThread);
+    }
+
+    private void keep(Slot slot, ServedConnection served) {
+        connections.put(slot, served);
+        CompletableFuture<Void> _ = served.ended().thenRunAsync(() -> connections.remove(slot, served), controlThread);
+    }
+
+    /// Cancels the calls of `session` and closes its connections, without waiting.
     public void end(NodeSession session) {
-        servers.get(session).forEach(this::stop);
+        connections.get(new Slot(session, false)).forEach(this::stop);
+        connections.get(new Slot(session, true)).forEach(this::stop);
+        authoriser.end(session);
     }
 
-    /// Closes a connection that was added, but could not be accepted.
+    /// Closes a queue pair that was added, but could not be accepted.
     public void drop(CallConnection connection) {
-        servers.values().stream().filter(server -> server.serves(connection)).forEach(this::stop);
+        connections.values().stream().filter(served -> served instanceof CallServer server && server.serves(connection))
+                .forEach(this::stop);
     }
 
-    private void stop(CallServer server) {
-        if (server.stop()) {
+    /// Closes a stream that the node does not serve.
+    public static void discard(ByteStream stream) {
+        StreamLoop.closeQuietly(stream);
+    }
+
+    private void stop(ServedConnection served) {
+        if (served.stop()) {
             // The closer is how the node waits for connections before it counts or frees its device's resources.
-            closer.close(server::awaitEnd, () -> { });
+            closer.close(served.ended()::join, () -> { });
         }
     }
 
-    /// Closes the providers once all connections have closed, without waiting.
+    /// Closes the loops and the providers once all connections have closed, without waiting.
     public void close() {
-        List<CallServer> remaining = List.copyOf(servers.values());
-        remaining.forEach(CallServer::stop);
-        tenants.close();
+        List<ServedConnection> remaining = List.copyOf(connections.values());
+        remaining.forEach(ServedConnection::stop);
+        authoriser.close();
+        List.copyOf(engineLoops).forEach(loop -> closer.close(loop::close, () -> { }));
         closer.close(() -> {
-            remaining.forEach(CallServer::awaitEnd);
+            remaining.forEach(served -> served.ended().join());
             providers.close();
         }, () -> { });
     }

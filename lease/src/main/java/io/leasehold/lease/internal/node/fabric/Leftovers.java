@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.node.fabric;
 
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,13 +15,13 @@ public final class Leftovers {
 
     private static final System.Logger LOG = System.getLogger(Leftovers.class.getName());
 
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final LongSupplier clock;
     private final Timer<Runnable> timer = new Timer<>(this::retry);
     private final List<BooleanSupplier> attempts = new ArrayList<>();
 
-    public Leftovers(TimingWheel<Runnable> wheel, LongSupplier clock) {
-        this.wheel = wheel;
+    public Leftovers(TimerQueue<Runnable> timerQueue, LongSupplier clock) {
+        this.timerQueue = timerQueue;
         this.clock = clock;
     }
 
@@ -47,7 +47,7 @@ public final class Leftovers {
 
     private void setTimer() {
         if (!attempts.isEmpty() && !timer.isSet()) {
-            wheel.set(timer, clock.getAsLong() + RETRY_NANOS);
+            timerQueue.set(timer, clock.getAsLong() + RETRY_NANOS);
         }
     }
 }

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The live leases of a partition by the time at which they are due, in a heap with four children to a node. The timing wheel would take
+/// The live leases of a partition by the time at which they are due, in a heap with four children to a node. A `TimerQueue` would take
 /// an object for each. Leases that come one after the other with the same time, as those of a batch do, form a list, and only its head is
 /// in the heap. Not thread-safe.
 final class Deadlines {

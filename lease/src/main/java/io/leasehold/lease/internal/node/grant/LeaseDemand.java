@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.node.grant;
 
 import io.leasehold.lease.internal.protocol.ReplyEncoder;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

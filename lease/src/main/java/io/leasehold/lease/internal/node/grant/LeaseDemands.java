@@ -7,8 +7,8 @@ import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
@@ -22,15 +22,15 @@ public final class LeaseDemands {
     private final LongSupplier clock;
     private final LeaseRegister register;
     private final NodeActivity activity;
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final ArrayDeque<LeaseDemand> spare = new ArrayDeque<>();
 
-    LeaseDemands(NodeOptions options, LeaseRegister register, NodeActivity activity, TimingWheel<Runnable> wheel) {
+    LeaseDemands(NodeOptions options, LeaseRegister register, NodeActivity activity, TimerQueue<Runnable> timerQueue) {
         sessionTermNanos = options.sessionTerm().toNanos();
         clock = options.clock();
         this.register = register;
         this.activity = activity;
-        this.wheel = wheel;
+        this.timerQueue = timerQueue;
     }
 
     /// Takes a request, which will be answered in its time.
@@ -85,7 +85,7 @@ public final class LeaseDemands {
         if (demand.patienceEndsNanos - clock.getAsLong() <= 0) {
             patienceOver(demand);
         } else {
-            wheel.set(demand.patience, demand.patienceEndsNanos);
+            timerQueue.set(demand.patience, demand.patienceEndsNanos);
         }
     }
 
@@ -120,7 +120,7 @@ public final class LeaseDemands {
             });
         }
         long now = clock.getAsLong();
-        wheel.set(demand.stall, now + Math.max(demand.patienceEndsNanos - now, sessionTermNanos));
+        timerQueue.set(demand.stall, now + Math.max(demand.patienceEndsNanos - now, sessionTermNanos));
     }
 
     private static boolean has(LeaseDemand demand, Predicate<NodeLease> wanted) {
@@ -187,10 +187,10 @@ public final class LeaseDemands {
         demand.isOver = true;
         demand.session.demands.remove(demand);
         if (demand.patience != null) {
-            wheel.cancel(demand.patience);
+            timerQueue.cancel(demand.patience);
         }
         if (demand.stall != null) {
-            wheel.cancel(demand.stall);
+            timerQueue.cancel(demand.stall);
         }
     }
 

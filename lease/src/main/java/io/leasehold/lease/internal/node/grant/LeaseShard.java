@@ -6,7 +6,7 @@ import io.leasehold.lease.internal.node.fabric.Leftovers;
 import io.leasehold.lease.internal.node.memory.EndedLease;
 import io.leasehold.lease.internal.node.memory.LeaseIds;
 import io.leasehold.lease.internal.protocol.ReplyEncoder;
-import io.leasehold.lease.internal.time.TimingWheel;
+import io.leasehold.lease.internal.time.TimerQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,7 +20,7 @@ public final class LeaseShard {
     public final Releases releases;
     public final NodeActivity activity;
     public final ReplyEncoder replies = new ReplyEncoder();
-    private final TimingWheel<Runnable> wheel;
+    private final TimerQueue<Runnable> timerQueue;
     private final List<Runnable> due = new ArrayList<>();
 
     /// The thread that serves a partition.
@@ -35,24 +35,24 @@ public final class LeaseShard {
     /// @param nodeLeases counts the leases of all partitions
     public LeaseShard(NodeOptions options, FabricPart device, int threads, AtomicInteger nodeLeases, Owner owner) {
         this.device = device;
-        wheel = new TimingWheel<>(options.clock().getAsLong());
+        timerQueue = new TimerQueue<>();
         activity = new NodeActivity(options.node());
         leases = new LeaseRegister(options, new LeaseIds(device.thread(), threads), nodeLeases, owner);
-        demands = new LeaseDemands(options, leases, activity, wheel);
-        commit = new LeaseCommit(options, leases, demands, activity, device, new Leftovers(wheel, options.clock()));
+        demands = new LeaseDemands(options, leases, activity, timerQueue);
+        commit = new LeaseCommit(options, leases, demands, activity, device, new Leftovers(timerQueue, options.clock()));
         releases = new Releases(leases);
     }
 
     /// Queues what is due for the next commit.
     public void expire(long nowNanos) {
         leases.expire(nowNanos);
-        wheel.expire(nowNanos, due);
+        timerQueue.expire(nowNanos, due);
         due.forEach(Runnable::run);
         due.clear();
     }
 
     /// When [#expire] has something to do next; [Long#MAX_VALUE] for never.
     public long nextNanos() {
-        return Math.min(leases.nextNanos(), wheel.nextNanos());
+        return Math.min(leases.nextNanos(), timerQueue.nextNanos());
     }
 }

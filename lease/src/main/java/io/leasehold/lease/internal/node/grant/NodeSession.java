@@ -11,7 +11,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ReplyEncoder;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

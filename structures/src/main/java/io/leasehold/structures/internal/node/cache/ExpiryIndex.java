@@ -3,16 +3,14 @@ package io.leasehold.structures.internal.node.cache;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
-import io.leasehold.lease.internal.time.TimingWheel;
-import io.leasehold.lease.internal.time.TimingWheel.Timer;
+import io.leasehold.lease.internal.time.TimerQueue;
+import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Knows when the entries of a managed map expire, by the hashes of their keys. It has the node remove each when it is due.
 /// Not thread-safe.
@@ -20,6 +18,8 @@ final class ExpiryIndex {
     /// A timer, its hash, and their entry and place in the table.
     static final int ENTRY_BYTES = 112;
 
+    /// What the queue takes for each tick at which an entry is due.
+    private static final int TICK_BYTES = 64;
     /// Entries that are due within this time go together.
     private static final long TICK_NANOS = 100_000_000;
     private static final long RETRY_NANOS = 500_000_000;
@@ -31,10 +31,9 @@ final class ExpiryIndex {
     private final LongConsumer remove;
     private final Runnable chore = this::removeDue;
     private Map<Long, Timer<Long>> timers = new HashMap<>();
-    private int counted;
+    private long countedBytes;
     private int peak;
-    /// Most maps have no entry that expires.
-    private @Nullable TimingWheel<Long> wheel;
+    private final TimerQueue<Long> timerQueue = new TimerQueue<>();
     private List<Long> due = new ArrayList<>();
     private boolean isScheduled;
     private long scheduledNanos;
@@ -56,38 +55,36 @@ final class ExpiryIndex {
             forget(hash);
             return;
         }
-        Timer<Long> timer = timers.computeIfAbsent(hash, Timer::new);
-        if (wheel == null) {
-            wheel = new TimingWheel<>(memory.nanos());
-        }
-        wheel.set(timer, expiry);
+        long tickNanos = Math.ceilDiv(expiry, TICK_NANOS) * TICK_NANOS;
+        timerQueue.set(timers.computeIfAbsent(hash, Timer::new), tickNanos);
         recount();
-        schedule(expiry + TICK_NANOS);
+        schedule(tickNanos);
     }
 
     void forget(long hash) {
         Timer<Long> timer = timers.isEmpty() ? null : timers.remove(hash);
         if (timer != null) {
-            Objects.requireNonNull(wheel).cancel(timer);
+            timerQueue.cancel(timer);
             recount();
         }
     }
 
     private void recount() {
-        if (timers.size() != counted) {
-            charge.add((long) (timers.size() - counted) * ENTRY_BYTES);
-            counted = timers.size();
-            peak = Math.max(peak, counted);
+        long bytes = (long) timers.size() * ENTRY_BYTES + (long) timerQueue.deadlines() * TICK_BYTES;
+        if (bytes != countedBytes) {
+            charge.add(bytes - countedBytes);
+            countedBytes = bytes;
+            peak = Math.max(peak, timers.size());
         }
-        if (counted < peak / 4) {
+        if (timers.size() < peak / 4) {
             // A table never shrinks.
             timers = new HashMap<>(timers);
-            peak = counted;
+            peak = timers.size();
         }
     }
 
     private void schedule(long nanos) {
-        if (!isScheduled || nanos - scheduledNanos < -TICK_NANOS) {
+        if (!isScheduled || nanos - scheduledNanos < 0) {
             isScheduled = true;
             scheduledNanos = nanos;
             memory.chores().runAt(nanos, chore);
@@ -96,26 +93,25 @@ final class ExpiryIndex {
 
     /// The node runs it again after a failure.
     private void removeDue() {
-        TimingWheel<Long> all = Objects.requireNonNull(wheel);
         if (due.isEmpty()) {
             due = new ArrayList<>();
-            all.expire(memory.nanos(), due);
+            timerQueue.expire(memory.nanos(), due);
             // The earliest comes first.
             Collections.reverse(due);
         }
         for (int i = 0; i < STEP && !due.isEmpty(); i++) {
             memory.pause();
-            removeIfDue(due.removeLast(), all);
+            removeIfDue(due.removeLast());
         }
         isScheduled = false;
         if (!due.isEmpty()) {
             schedule(memory.nanos());
-        } else if (all.nextNanos() != Long.MAX_VALUE) {
-            schedule(all.nextNanos() + TICK_NANOS);
+        } else if (timerQueue.nextNanos() != Long.MAX_VALUE) {
+            schedule(timerQueue.nextNanos());
         }
     }
 
-    private void removeIfDue(long hash, TimingWheel<Long> all) {
+    private void removeIfDue(long hash) {
         Timer<Long> timer = timers.get(hash);
         if (timer != null && !timer.isSet()) {
             try {
@@ -123,7 +119,7 @@ final class ExpiryIndex {
                 forget(hash);
             } catch (Declined _) {
                 // A client is splitting its subtable, or has damaged its block. That must not hold up the others.
-                all.set(timer, memory.nanos() + RETRY_NANOS);
+                timerQueue.set(timer, memory.nanos() + RETRY_NANOS);
             }
         }
     }

@@ -1,14 +1,12 @@
-package io.leasehold.lease.internal.node.stream;
+package io.leasehold.lease.internal.node.call;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.lease.internal.node.call.SessionEngines;
+import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
-import java.net.ProtocolException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.ArrayList;
@@ -20,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// One thread that serves any number of streams. Thread-safe.
+/// Serves streams on one thread. Thread-safe.
 ///
 /// Waking it takes longer than a call, so after work it polls and yields for a time that grows while that pays. It polls sockets through
 /// the selector, and a stream in shared memory directly for as long as that is busy. On busy cores it does not poll sockets at all.
@@ -33,6 +31,7 @@ final class StreamLoop {
     private static final long SHRINK_NANOS = 1_000_000_000;
 
     private final LongSupplier clock;
+    private final boolean isShared;
     private final Selector selector;
     private final Thread thread;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -50,36 +49,50 @@ final class StreamLoop {
     private int rounds;
     private boolean areCoresBusy;
 
-    StreamLoop(String name, LongSupplier clock) throws IOException {
+    /// @param isShared false for a loop that ends with its first stream
+    StreamLoop(String name, LongSupplier clock, boolean isShared) throws IOException {
         this.clock = clock;
+        this.isShared = isShared;
         selector = Selector.open();
         busyNanos = clock.getAsLong();
         socketBusyNanos = busyNanos;
         shrunkNanos = busyNanos;
-        thread = Threads.daemon(name).start(this::run);
+        thread = Threads.daemon(name).unstarted(this::run);
+        try {
+            thread.start();
+        } catch (OutOfMemoryError e) {
+            closeQuietly(selector);
+            throw new IOException("the system has no more threads to give", e);
+        }
     }
 
-    /// Takes over a stream, and returns what closes it without waiting.
-    Runnable add(ByteStream stream, SessionEngines tenant) {
-        ServedStream served = new ServedStream(stream, tenant, clock, decided -> execute(() -> {
-            decided.resume();
-            wake(decided);
-        }));
+    /// Takes over a stream.
+    void add(ServedStream served) {
         execute(() -> {
             streams.add(served);
             try {
-                served.key = stream.channel().register(selector, 0, served);
+                served.key = served.stream.channel().register(selector, 0, served);
                 wake(served);
             } catch (IOException e) {
                 drop(served, e);
             }
         });
-        return () -> execute(() -> drop(served));
+    }
+
+    /// Gives a stream a turn.
+    void wakeSoon(ServedStream served) {
+        execute(() -> wake(served));
+    }
+
+    void dropSoon(ServedStream served) {
+        execute(() -> drop(served));
     }
 
     private void execute(Runnable task) {
         tasks.add(task);
-        selector.wakeup();
+        if (!thread.equals(Thread.currentThread())) {
+            selector.wakeup();
+        }
     }
 
     private void run() {
@@ -149,7 +162,7 @@ final class StreamLoop {
     private boolean turn(ServedStream served) {
         try {
             return served.turn();
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (IOException | MalformedMessageException | RuntimeException | Error e) {
             drop(served, e);
             return false;
         }
@@ -200,7 +213,8 @@ final class StreamLoop {
 
     private void drop(ServedStream served, Throwable cause) {
         switch (cause) {
-            case ProtocolException _ -> LOG.log(Level.WARNING, "the node closes the stream of a client that sent {0}", cause.getMessage());
+            case MalformedMessageException _ ->
+                LOG.log(Level.WARNING, "a client violated the call protocol, so the node closes its stream: {0}", cause.getMessage());
             case IOException _ -> LOG.log(Level.DEBUG, "a stream broke: {0}", cause.getMessage());
             default -> LOG.log(Level.ERROR, "the node failed to serve a stream, and closes it", cause);
         }
@@ -210,8 +224,10 @@ final class StreamLoop {
     private void drop(ServedStream served) {
         served.key = null;
         if (streams.remove(served)) {
-            closeQuietly(served.stream);
-            served.releaseBuffers();
+            if (!isShared) {
+                isClosed = true;
+            }
+            served.close();
         }
     }
 

@@ -1,0 +1,93 @@
+package io.leasehold.lease.internal.client.call;
+
+import io.leasehold.lease.internal.client.control.SessionState;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/// A call for which the thread that has created it waits.
+final class BlockingCall extends ClientCall {
+
+    /// A caller that is AWAY leads, or has run out of time.
+    private enum Role { WAITING, PROMOTED, AWAY }
+
+    private final Thread caller = Thread.currentThread();
+    private final AtomicReference<Role> role = new AtomicReference<>(Role.WAITING);
+    private final boolean mayLead;
+    private final AtomicInteger returning;
+    private byte @Nullable [] result;
+    private @Nullable RuntimeException failure;
+    /// It publishes the two above.
+    private volatile boolean isDone;
+
+    /// @param returning counts the calls that are done while their callers have yet to run
+    BlockingCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state, boolean mayLead,
+            AtomicInteger returning) {
+        super(provider, allocation, isUpdate, payload, state);
+        this.mayLead = mayLead;
+        this.returning = returning;
+    }
+
+    @Override
+    void complete(byte @Nullable [] result, @Nullable RuntimeException failure) {
+        this.result = result;
+        this.failure = failure;
+        returning.incrementAndGet();
+        isDone = true;
+        if (!caller.equals(Thread.currentThread())) {
+            LockSupport.unpark(caller);
+        }
+    }
+
+    @Override
+    void expire() {
+        if (!isDone) {
+            LockSupport.unpark(caller);
+        }
+    }
+
+    @Override
+    boolean mayLead() {
+        return mayLead;
+    }
+
+    @Override
+    boolean promote() {
+        boolean isPromoted = mayLead && role.compareAndSet(Role.WAITING, Role.PROMOTED);
+        if (isPromoted) {
+            LockSupport.unpark(caller);
+        }
+        return isPromoted;
+    }
+
+    boolean isPromoted() {
+        return role.get() == Role.PROMOTED;
+    }
+
+    /// Returns false if the caller has been promoted, and so has to lead first.
+    boolean tryLeave() {
+        return role.compareAndSet(Role.WAITING, Role.AWAY);
+    }
+
+    /// The caller leads, so nobody else changes its role.
+    void leave() {
+        role.setRelease(Role.AWAY);
+    }
+
+    void resume() {
+        role.set(Role.WAITING);
+    }
+
+    boolean isDone() {
+        return isDone;
+    }
+
+    byte[] result() {
+        if (failure != null) {
+            throw failure;
+        }
+        return Objects.requireNonNull(result);
+    }
+}

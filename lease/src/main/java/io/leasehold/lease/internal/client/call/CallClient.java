@@ -1,0 +1,398 @@
+package io.leasehold.lease.internal.client.call;
+
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.control.WaitPolicy;
+import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.Yielding;
+import io.leasehold.rdma.internal.shared.Threads;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the calls of a session on one pipe, which it connects on demand. Thread-safe.
+///
+/// While there are calls, one thread *leads*: it reads the responses of all, and wakes each other caller once. The first caller takes that
+/// role, and hands it to the next when it has its own response. A worker leads where no caller can, and it connects and disconnects.
+///
+/// A *quick* client makes only calls of the engine. Their responses come at once, so its callers leave the sending to the next leader,
+/// unless a round trip is long. The calls of another client may take any time, and may keep something alive. So its callers send by
+/// themselves, and no virtual thread leads them, since that might get no carrier.
+final class CallClient {
+
+    private static final System.Logger LOG = System.getLogger(CallClient.class.getName());
+    private static final Threads.Starter WORKER = Threads.reader("leasehold-calls");
+    /// A timeout that never passes, and can still be added to a time.
+    static final long UNLIMITED_NANOS = Long.MAX_VALUE / 2;
+    /// A link is *far* if no round trip on it has been shorter than this.
+    private static final long FAR_NANOS = 150_000;
+    /// After a longer pause the leader checks the pipe before it sends. An update to a node that is known to have gone thus fails without
+    /// effect.
+    private static final long PAUSE_NANOS = 200_000;
+    /// Callers that were woken together tend to call again, so their requests share a write if they come within this time.
+    private static final long GATHER_NANOS = 500_000;
+    /// Over shared memory a response comes sooner than a platform thread parks and wakes, so a caller that does not lead yields first.
+    private static final int YIELDS_MAX = 16;
+
+    private final Callable<Pipe> connector;
+    private final SessionState state;
+    private final LongSupplier clock;
+    private final long silenceNanos;
+    private final boolean isQuick;
+    private final Queue<ClientCall> queued = new ConcurrentLinkedQueue<>();
+    /// The calls that are queued, or that the node has not ended yet.
+    private final AtomicInteger open = new AtomicInteger();
+    /// The calls that are done while their callers have yet to run.
+    private final AtomicInteger returning = new AtomicInteger();
+    private final AtomicBoolean hasLeader = new AtomicBoolean();
+    private final CallTimeouts timeouts;
+    private final Yielding yielding = new Yielding();
+    private volatile @Nullable CallsInFlight line;
+    private volatile boolean isFar;
+    private volatile long sentNanos;
+    // Only the leader uses these.
+    private final WaitPolicy policy = new WaitPolicy();
+    private long heardNanos;
+    private boolean hasPinged;
+    private long roundTripNanosMin = Long.MAX_VALUE;
+
+    /// Creates a client that is not connected.
+    ///
+    /// @param connector connects within a bounded time, or throws
+    /// @param silenceNanos how long the node may take before it reads, or before it responds to the engine's call or to a ping
+    CallClient(Callable<Pipe> connector, SessionState state, LongSupplier clock, long silenceNanos, boolean isQuick) {
+        this.connector = connector;
+        this.state = state;
+        this.clock = clock;
+        this.silenceNanos = silenceNanos;
+        this.isQuick = isQuick;
+        timeouts = new CallTimeouts(this::calls, clock);
+    }
+
+    boolean isConnected() {
+        return line != null;
+    }
+
+    /// Whether the client may still use the session's device.
+    boolean isBusy() {
+        return hasLeader.get() || line != null;
+    }
+
+    /// Throws [CapacityException] if a further call would have to wait for the end of another.
+    void requireRoom(String provider) {
+        if (open.get() >= Caller.CALLS_MAX) {
+            throw CapacityException.of(state.node() + ": call of '" + provider + "' was not sent, because the session has reached its limit"
+                    + " of " + Caller.CALLS_MAX + " calls in flight; try again when some have ended");
+        }
+    }
+
+    /// Queues a call, and sends it without taking the lead for longer than that.
+    void start(ClientCall call, long timeoutNanos) {
+        enqueue(call, timeoutNanos);
+        if (hasLeader.compareAndSet(false, true)) {
+            CallsInFlight now = line;
+            if (now != null && isUsable(now)) {
+                begin(now, call.startNanos);
+            }
+            handOver();
+        } else {
+            sendSoon(call.startNanos);
+        }
+    }
+
+    private void enqueue(ClientCall call, long timeoutNanos) {
+        call.deadlineNanos = call.startNanos + Math.min(timeoutNanos, UNLIMITED_NANOS);
+        open.incrementAndGet();
+        queued.add(call);
+        if (!isQuick) {
+            timeouts.watch(call.deadlineNanos);
+        }
+    }
+
+    private List<ClientCall> calls() {
+        List<ClientCall> all = new ArrayList<>(queued);
+        CallsInFlight now = line;
+        if (now != null) {
+            now.addTo(all);
+        }
+        return all;
+    }
+
+    void timeOut(ClientCall call) {
+        if (call.lose("its timeout passed", null)) {
+            withdraw(call);
+        }
+    }
+
+    /// Has the node drop a call that has ended while it was in flight.
+    void withdraw(ClientCall call) {
+        CallsInFlight now = line;
+        if (now != null) {
+            now.withdraw(call);
+        }
+    }
+
+    /// Makes a call, and waits for its response. It keeps the interrupt status.
+    ///
+    /// @param extension gives more time whenever that is up, or zero
+    byte[] call(String provider, long allocation, boolean isUpdate, byte[] request, long timeoutNanos, Supplier<Duration> extension) {
+        BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, isQuick || !Thread.currentThread().isVirtual(),
+                returning);
+        if (!call.mayLead()) {
+            start(call, timeoutNanos);
+        } else {
+            enqueue(call, timeoutNanos);
+            if (hasLeader.compareAndSet(false, true)) {
+                leadFor(call);
+            } else if (!isQuick || isFar) {
+                sendSoon(call.startNanos);
+            }
+        }
+        try {
+            while (!follow(call)) {
+                extend(call, extension);
+            }
+            return call.result();
+        } finally {
+            if (returning.decrementAndGet() == 0 && !isQuick && !queued.isEmpty()) {
+                sendSoon(clock.getAsLong());
+            }
+        }
+    }
+
+    private void extend(BlockingCall call, Supplier<Duration> extension) {
+        long moreNanos = 0;
+        try {
+            moreNanos = Math.min(SystemClock.nanosOf(extension.get()), UNLIMITED_NANOS);
+        } finally {
+            // A call that does not time out now is about to be completed.
+            call.deadlineNanos = clock.getAsLong() + (moreNanos > 0 ? moreNanos : UNLIMITED_NANOS);
+            if (moreNanos > 0) {
+                call.resume();
+                timeouts.watch(call.deadlineNanos);
+            } else {
+                timeOut(call);
+            }
+        }
+    }
+
+    /// If it does not send, the last of the returning callers does, or else the leader.
+    private void sendSoon(long nowNanos) {
+        CallsInFlight now = line;
+        if (now != null && (isQuick || returning.get() == 0 || nowNanos - sentNanos > GATHER_NANOS) && state.isOpen()) {
+            sentNanos = nowNanos;
+            now.send();
+        }
+    }
+
+    /// Waits for the call, and leads when it is asked to. Returns false if the deadline passes first.
+    private boolean follow(BlockingCall call) {
+        CallsInFlight now = line;
+        int yields = isQuick && now != null && !now.pipe.isSocket() && !Thread.currentThread().isVirtual() ? YIELDS_MAX : 0;
+        boolean wasInterrupted = false;
+        while (call.isPromoted() || !call.isDone()) {
+            if (call.isPromoted()) {
+                leadFor(call);
+            } else if (yields > 0) {
+                yields = yielding.tryYield() ? yields - 1 : 0;
+            } else if (isQuick || call.deadlineNanos - clock.getAsLong() > 0) {
+                LockSupport.park(this);
+            } else if (call.tryLeave()) {
+                break;
+            }
+            wasInterrupted |= Thread.interrupted();
+        }
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return call.isDone();
+    }
+
+    private boolean isUsable(CallsInFlight now) {
+        return now.failure() == null && state.isOpen();
+    }
+
+    private void leadFor(BlockingCall own) {
+        CallsInFlight now = line;
+        own.leave();
+        if (now != null && isUsable(now)) {
+            long startNanos = clock.getAsLong();
+            boolean isTimed = isQuick && !now.hasCalls();
+            begin(now, startNanos);
+            int waiters = open.get() + returning.get();
+            Predicate<BlockingCall> poll = call -> (now.tryReceive() && call.isDone()) || now.failure() != null;
+            boolean hasResponse = !now.pipe.needsRoom() && (now.pipe.isSocket() ? policy.awaitSocket(own, poll, waiters)
+                    : policy.await(own, poll, isQuick ? 1 : waiters));
+            long nowNanos = hasResponse ? hear() : startNanos;
+            while (!own.isDone() && isUsable(now) && own.deadlineNanos - nowNanos > 0) {
+                nowNanos = exchange(now, own.deadlineNanos - nowNanos);
+            }
+            if (isTimed && own.isDone() && nowNanos - startNanos < roundTripNanosMin) {
+                roundTripNanosMin = nowNanos - startNanos;
+                isFar = roundTripNanosMin > FAR_NANOS && now.pipe.isSocket();
+            }
+        }
+        // The worker that replaces a broken pipe must find this caller waiting, and a caller that is out of time must not find itself.
+        if (now == null || !isUsable(now)) {
+            own.resume();
+            handOver();
+        } else {
+            handOver();
+            own.resume();
+        }
+    }
+
+    /// Takes the first steps of a leader, none of which waits.
+    private void begin(CallsInFlight now, long nowNanos) {
+        if (!now.hasCalls() && nowNanos - heardNanos > PAUSE_NANOS) {
+            try {
+                now.pipe.checkPeer();
+                now.tryReceive();
+            } catch (IOException e) {
+                now.fail(e);
+            }
+        }
+        if (isQuick || !now.hasCalls()) {
+            heardNanos = nowNanos;
+            hasPinged = false;
+        }
+        now.send();
+    }
+
+    private long hear() {
+        hasPinged = false;
+        heardNanos = clock.getAsLong();
+        return heardNanos;
+    }
+
+    /// Sends, sleeps until the pipe may be ready, and receives. Returns the time afterwards.
+    private long exchange(CallsInFlight now, long nanosMax) {
+        boolean wasBlocked = now.pipe.needsRoom();
+        if (now.send() && wasBlocked) {
+            hear();
+        }
+        long leftNanos = now.pipe.hasOwnTimeout() ? UNLIMITED_NANOS : silenceNanos - (clock.getAsLong() - heardNanos);
+        try {
+            if (leftNanos > 0 && now.hasCalls()) {
+                now.pipe.await(Math.min(Math.min(leftNanos, nanosMax), !isQuick && returning.get() > 0 ? GATHER_NANOS : UNLIMITED_NANOS));
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            now.fail(e);
+        }
+        if (now.receive()) {
+            return hear();
+        }
+        if (leftNanos <= 0 && (isQuick || hasPinged)) {
+            now.fail(new SocketTimeoutException("the node was silent for " + silenceNanos / 1_000_000 + " ms"));
+        } else if (leftNanos <= 0) {
+            now.ping();
+            hear();
+            hasPinged = true;
+        }
+        return clock.getAsLong();
+    }
+
+    private void handOver() {
+        if (!tryHandOver()) {
+            WORKER.start(this::work);
+        }
+    }
+
+    /// Passes the lead to a caller, or gives it up if there is nothing to do. Returns false if a worker has to take it.
+    private boolean tryHandOver() {
+        do {
+            CallsInFlight now = line;
+            if (now != null && isUsable(now) && promote(now)) {
+                return true;
+            }
+            if (hasWork()) {
+                return false;
+            }
+            hasLeader.set(false);
+        } while (hasWork() && hasLeader.compareAndSet(false, true));
+        return true;
+    }
+
+    private boolean promote(CallsInFlight now) {
+        if (now.promote()) {
+            return true;
+        }
+        ClientCall first = queued.peek();
+        return first != null && first.promote();
+    }
+
+    private boolean hasWork() {
+        CallsInFlight now = line;
+        return !queued.isEmpty() || (now != null && (now.hasCalls() || !isUsable(now)));
+    }
+
+    private void work() {
+        do {
+            CallsInFlight now = line;
+            if (now == null) {
+                connect();
+            } else if (!isUsable(now)) {
+                disconnect(now);
+            } else {
+                begin(now, clock.getAsLong());
+                do {
+                    exchange(now, UNLIMITED_NANOS);
+                } while (!isQuick && now.hasCalls() && isUsable(now));
+            }
+        } while (!tryHandOver());
+    }
+
+    private void connect() {
+        try {
+            state.requireOpen("call");
+            line = new CallsInFlight(connector.call(), queued, open);
+        } catch (Exception | Error e) {
+            // A caller that retries at once adds to the queue, and its call deserves an attempt of its own.
+            for (int left = queued.size(); left > 0; left--) {
+                open.decrementAndGet();
+                queued.remove().fail("the session could not connect", e);
+            }
+        }
+    }
+
+    private void disconnect(CallsInFlight now) {
+        Throwable failure = now.failure();
+        if (failure != null) {
+            LOG.log(failure instanceof RdmaException || failure instanceof IOException ? Level.DEBUG : Level.WARNING,
+                    state.node() + ": the call connection broke", failure);
+        }
+        try {
+            now.close();
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.WARNING, state.node() + ": the session could not close its call connection", e);
+        } finally {
+            line = null;
+        }
+    }
+
+    /// Fails all calls and disconnects, without waiting. The session's state must say that it has ended.
+    void close() {
+        timeouts.close();
+        CallsInFlight now = line;
+        if (hasLeader.compareAndSet(false, true)) {
+            handOver();
+        } else if (now != null) {
+            now.pipe.wake();
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package io.leasehold.lease.internal.node.call;
+
+import io.leasehold.lease.internal.call.FrameStream;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.protocol.CallCodec;
+import io.leasehold.lease.internal.protocol.CallFrame;
+import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.protocol.WholeCall;
+import io.leasehold.lease.internal.resident.NoInline;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Serves one stream of a session. Only the thread of its [StreamLoop] uses it, apart from the methods of [ServedConnection].
+///
+/// A turn reads once, runs the requests that have come, and writes once. A stream for the engine shares its loop with other sessions. It
+/// serves a request where that lies in the buffer, and takes none while a response is unsent. So a client that does not read costs the node
+/// only the two buffers.
+final class ServedStream implements ServedConnection {
+
+    /// A turn ends after so much time, and leaves the other requests to the next.
+    private static final long TURN_NANOS = 500_000;
+    /// A client's ping may wait behind a long request, so the node answers one unasked after so many bytes.
+    private static final int UNANSWERED_BYTES_MAX = 256 << 10;
+
+    final ByteStream stream;
+    private final FrameStream frames;
+    private final StreamLoop loop;
+    private final SessionPermits permits;
+    private final CallDispatcher dispatcher;
+    /// `null` unless the stream is for the engine.
+    private final @Nullable WholeCall engineCall;
+    private final LongSupplier clock;
+    private final Charge buffers;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean hasTasks = new AtomicBoolean();
+    private final AtomicBoolean isStopped = new AtomicBoolean();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private boolean hasFrame;
+    private int unansweredBytes;
+    // The loop keeps these.
+    @Nullable SelectionKey key;
+    boolean isAwake;
+    long busyNanos;
+
+    /// @param engine the name of the engine if the stream is for that alone
+    ServedStream(ByteStream stream, StreamLoop loop, SessionPermits permits, @Nullable String engine,
+            Function<Executor, CallDispatcher> dispatchers, LongSupplier clock) {
+        this.stream = stream;
+        this.loop = loop;
+        this.permits = permits;
+        this.clock = clock;
+        frames = new FrameStream(stream);
+        engineCall = engine == null ? null : new WholeCall(engine);
+        buffers = permits.payer().charge(Purpose.CALLS, "");
+        dispatcher = dispatchers.apply(this);
+    }
+
+    /// Returns whether it has done anything.
+    boolean turn() throws IOException, MalformedMessageException {
+        if (hasTasks.get()) {
+            hasTasks.set(false);
+            for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+                task.run();
+            }
+        }
+        boolean hasWritten = write();
+        if (!mayRead() || (!hasFrame && !NoInline.test(FrameStream::read, frames))) {
+            return hasWritten;
+        }
+        serveFrames();
+        write();
+        return true;
+    }
+
+    private boolean mayRead() {
+        return engineCall == null || (!frames.isWriting() && !dispatcher.isBusy());
+    }
+
+    private void serveFrames() throws MalformedMessageException {
+        ByteBuffer bytes = frames.in().bytes().flip();
+        long firstNanos = 0;
+        for (int served = 0; CallCodec.missingBytes(bytes) <= 0; served++) {
+            // A lone request needs no clock, and a stream with a loop of its own holds up nobody.
+            if (engineCall != null && served > 0) {
+                long nowNanos = clock.getAsLong();
+                firstNanos = served == 1 ? nowNanos : firstNanos;
+                if (nowNanos - firstNanos > TURN_NANOS || frames.out().bytes().position() >= FrameStream.BATCH_BYTES
+                        || dispatcher.isBusy()) {
+                    break;
+                }
+            }
+            if (engineCall == null || !NoInline.test(ServedStream::serveInPlace, this)) {
+                dispatch(CallCodec.decodeFrame(bytes));
+            }
+        }
+        unansweredBytes += bytes.position();
+        hasFrame = frames.keepRest();
+    }
+
+    /// Returns false, and takes nothing, unless the next frames are a whole call for which the session has a permit.
+    private boolean serveInPlace() {
+        WholeCall call = Objects.requireNonNull(engineCall);
+        ByteBuffer bytes = frames.in().bytes();
+        int start = bytes.position();
+        int limit = bytes.limit();
+        if (!call.tryRead(bytes)) {
+            return false;
+        }
+        int end = bytes.limit();
+        call.beginResponse(frames.out());
+        boolean isServed = permits.serve(call.allocation(), bytes, call.isUpdate(), frames.out());
+        if (isServed) {
+            call.endResponse(frames.out());
+        } else {
+            call.discardResponse(frames.out());
+        }
+        bytes.limit(limit).position(isServed ? end : start);
+        return isServed;
+    }
+
+    private void dispatch(CallFrame frame) throws MalformedMessageException {
+        if (engineCall != null && frame instanceof CallFrame.Request request
+                && (!permits.isEngine(request.provider()) || request.payloadBytes() > ResidentCaller.REQUEST_BYTES_MAX)) {
+            throw new MalformedMessageException("a stream for the engine does not carry " + request.payloadBytes()
+                    + " bytes for that provider");
+        }
+        dispatcher.receive(frame);
+    }
+
+    private boolean write() throws IOException, MalformedMessageException {
+        if (unansweredBytes > UNANSWERED_BYTES_MAX) {
+            unansweredBytes = 0;
+            dispatcher.receive(new CallFrame.Ping(0));
+        }
+        boolean hasWritten = frames.write(dispatcher.outbox());
+        unansweredBytes = hasWritten ? 0 : unansweredBytes;
+        chargeBuffers();
+        if (hasWritten && buffers.bytes() > 0 && !permits.payer().mayBuffer(buffers.bytes())) {
+            shrink();
+        }
+        return hasWritten;
+    }
+
+    /// The session's own charge covers those of the usual size.
+    private void chargeBuffers() {
+        Budget budget = permits.payer().budget();
+        long bytes = budget.arrayBytes(frames.in().bytes().capacity()) + budget.arrayBytes(frames.out().bytes().capacity())
+                - 2 * budget.arrayBytes(FrameStream.USUAL_BYTES);
+        if (bytes != buffers.bytes()) {
+            buffers.set(bytes);
+        }
+    }
+
+    /// Has the selector watch the stream, unless there is something to do now.
+    boolean trySleep(SelectionKey watched) {
+        boolean writes = frames.isWriting() || !dispatcher.outbox().isEmpty();
+        int operations = 0;
+        if (writes || mayRead()) {
+            operations = hasFrame && mayRead() ? 0 : stream.prepareWait(mayRead(), writes);
+            if (operations == 0) {
+                return false;
+            }
+        }
+        watched.interestOps(operations);
+        return true;
+    }
+
+    /// Gives up buffers that have grown.
+    void shrink() {
+        frames.in().shrink();
+        frames.out().shrink();
+        chargeBuffers();
+    }
+
+    void close() {
+        try {
+            StreamLoop.closeQuietly(stream);
+            buffers.close();
+            dispatcher.close();
+        } finally {
+            ended.complete(null);
+        }
+    }
+
+    /// The tasks that come together, such as the responses to one entry of a log, share a turn.
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        if (!hasTasks.get() && !hasTasks.getAndSet(true)) {
+            loop.wakeSoon(this);
+        }
+    }
+
+    @Override
+    public boolean stop() {
+        loop.dropSoon(this);
+        return !isStopped.getAndSet(true);
+    }
+
+    @Override
+    public CompletableFuture<Void> ended() {
+        return ended;
+    }
+}

@@ -1,0 +1,132 @@
+package io.leasehold.lease.call;
+
+import static io.leasehold.lease.call.CallFixture.HOLD;
+import static io.leasehold.lease.call.CallFixture.LONG;
+import static io.leasehold.lease.call.CallFixture.PING;
+import static io.leasehold.lease.call.CallFixture.failureOf;
+import static io.leasehold.lease.call.ScriptedProvider.READING;
+import static io.leasehold.lease.call.ScriptedProvider.SWAPPING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.RawClient;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
+import io.leasehold.testkit.Await;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// What a stream has in place of a queue pair's acknowledgements and thread.
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class StreamRulesTest {
+    private static final DeviceOptions TCP = DeviceOptions.soft().withLinks(Link.TCP);
+
+    private final CallFixture fixture = new CallFixture(CallFixture.OPTIONS, TCP, true);
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    /// Its streams put up with a second of silence.
+    private Session impatient() {
+        return Session.connect(fixture.device, fixture.node.address(),
+                SessionOptions.defaults().withPrincipal(fixture.principal).withTimeouts(LONG, Duration.ofSeconds(4)));
+    }
+
+    @Test
+    void aSlowCallOutlastsTheSilence_becauseTheNodeAnswersPings() {
+        try (Session session = impatient()) {
+            CompletableFuture<byte[]> slow = session.openHeap("heap").caller().orElseThrow().update(SWAPPING, HOLD, LONG);
+            CompletableFuture<byte[]> work = fixture.nextHeld();
+            int before = fixture.readsWithBytes.get();
+            Await.until(LONG, "the node has answered three pings", () -> fixture.readsWithBytes.get() >= before + 3);
+            work.complete(PING);
+            assertThat(slow.join()).isEqualTo(PING);
+            assertThat(fixture.connections).hasSize(1);
+        }
+    }
+
+    @Test
+    void aBlockedProviderHoldsUpOnlyItsConnection_whichTheClientReplaces() {
+        CompletableFuture<byte[]> unblocked = new CompletableFuture<>();
+        CompletableFuture<Void> isBlocked = new CompletableFuture<>();
+        fixture.script(call -> CompletableFuture.completedFuture(
+                call.request().length == HOLD.length && isBlocked.complete(null) ? unblocked.join() : call.request()));
+        try (Session session = impatient()) {
+            Caller caller = session.openHeap("heap").caller().orElseThrow();
+            CompletableFuture<byte[]> blocked = caller.update(SWAPPING, HOLD, LONG.multipliedBy(10));
+            isBlocked.join();
+            fixture.ping();
+            assertThat(failureOf(blocked)).isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("silent");
+            assertThat(caller.callAndWait(READING, PING, false, LONG)).isEqualTo(PING);
+        } finally {
+            unblocked.complete(PING);
+        }
+    }
+
+    /// Such a caller may be a renewal, while the application keeps all carriers.
+    @Test
+    void aPlatformThreadGetsItsResponse_whileAWaitingVirtualOneHasNoCarrier() throws Exception {
+        FutureTask<byte[]> waiting = new FutureTask<>(() -> fixture.caller.callAndWait(READING, HOLD, false, LONG));
+        fixture.ping();
+        Thread waiter = Thread.ofVirtual().start(waiting);
+        CompletableFuture<byte[]> work = fixture.nextHeld();
+        Await.until(LONG, "the virtual thread has parked", () -> waiter.getState() == Thread.State.WAITING);
+        AtomicBoolean isBusy = new AtomicBoolean(true);
+        CountDownLatch carriers = new CountDownLatch(Runtime.getRuntime().availableProcessors());
+        try {
+            for (long left = carriers.getCount(); left > 0; left--) {
+                Thread.ofVirtual().start(() -> {
+                    carriers.countDown();
+                    while (isBusy.get()) {
+                        Thread.onSpinWait();
+                    }
+                });
+            }
+            carriers.await();
+            work.complete(PING);
+            for (int i = 0; i < 20; i++) {
+                assertThat(fixture.caller.callAndWait(READING, PING, false, LONG)).isEqualTo(PING);
+            }
+        } finally {
+            isBusy.set(false);
+        }
+        assertThat(waiting.get()).isEqualTo(PING);
+    }
+
+    @Test
+    void bytesThatAreNoFrameCostOnlyTheirStream() throws Exception {
+        CompletableFuture<byte[]> honest = fixture.query(HOLD);
+        try (RawClient raw = RawClient.start(fixture.node.address(), Link.TCP, 1); RdmaDevice device = RdmaDevice.open(TCP);
+                ByteStream stream = ((SoftwareDevice) device).connectStream(fixture.node.address(),
+                        new ConnectionHello(ConnectionHello.Role.STREAM, 0, raw.id).encode(), LONG)) {
+            assertThat(stream.write(ByteBuffer.allocate(32))).isEqualTo(32);
+            Await.until(LONG, "the node has closed the stream", () -> {
+                try {
+                    assertThat(stream.read(ByteBuffer.allocate(1))).isZero();
+                    return false;
+                } catch (IOException _) {
+                    return true;
+                }
+            });
+            assertThat(raw.controlWorks()).isTrue();
+        }
+        fixture.nextHeld().complete(PING);
+        assertThat(honest.join()).isEqualTo(PING);
+    }
+}
