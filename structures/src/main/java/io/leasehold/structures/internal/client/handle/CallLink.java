@@ -7,7 +7,6 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
-import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.memory.Access;
@@ -24,6 +23,8 @@ import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Carries the calls of one attachment to the structure's `Service` at the node. Thread-safe.
@@ -148,19 +149,27 @@ public final class CallLink {
 
     /// As [#call] on a required link, again and again until the node has run the operations or the handle's timeout has passed.
     public ByteBuffer insist(String what, ByteBuffer request, boolean isUpdate) {
+        return insist(() -> what, () -> call(request, isUpdate), _ -> { });
+    }
+
+    /// Returns the first result of a call on a required link that is not `null`.
+    ///
+    /// @param mending runs between two attempts
+    public <T> T insist(Supplier<String> what, Supplier<@Nullable T> attempt, Consumer<RetryDeadline> mending) {
         RetryDeadline deadline = null;
         for (int declines = 0;; declines++) {
-            ByteBuffer results = open() ? call(request, isUpdate) : null;
-            if (results != null) {
-                return results;
+            T result = open() ? attempt.get() : null;
+            if (result != null) {
+                return result;
             }
-            deadline = deadline != null ? deadline : timeout.start(Objects.requireNonNull(route).memory, what);
+            deadline = deadline != null ? deadline : timeout.start(Objects.requireNonNull(route).memory, what.get());
             afterDecline(declines, deadline);
+            mending.accept(deadline);
         }
     }
 
-    /// Comes between two attempts on a required link. A one-sided read reports an outage, a destroy or a refusal as all structures do.
-    public void afterDecline(int declines, RetryDeadline deadline) {
+    /// A one-sided read reports an outage, a destroy or a refusal as all structures do.
+    private void afterDecline(int declines, RetryDeadline deadline) {
         Memory memory = Objects.requireNonNull(route).memory;
         // A pause of this process or of the node must not use up the last attempt.
         boolean isOver = deadline.isOver();
@@ -322,10 +331,7 @@ public final class CallLink {
         }
 
         private byte[] send(byte[] request, boolean isUpdate) {
-            // On the stream a renewal or a listener might wait for a virtual thread that reads for all, and has no carrier.
-            return (request.length > ResidentCaller.REQUEST_BYTES_MAX || Threads.isVital()) && caller.hasStream()
-                    ? caller.callAndWait(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT)
-                    : caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
+            return caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
         }
 
         private byte[] exchange(byte[] request, boolean isUpdate) {

@@ -174,7 +174,7 @@ public final class Janitor {
     private Expired clean(long cursor, RetryBudget budget) {
         long suffix = SubtableReader.suffix(cursor);
         Supplier<@Nullable Expired> call = () -> map.driver().calls().expire(suffix);
-        Expired called = map.isManaged() ? new DeclinedCallRetry(map, "cleaning").until(call) : call.get();
+        Expired called = map.isManaged() ? map.insist("cleaning", call) : call.get();
         if (called != null) {
             return called;
         }

@@ -67,7 +67,7 @@ public record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports
             return;
         }
         for (int from = 0; from < keys.size(); from += MapDriver.BATCH_KEYS) {
-            map.driver().runOneSidedly(operation, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS), null);
+            map.driver().runOneSidedly(operation, keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
         }
         left.stream().filter(i -> changes.get(i).isGet()).forEach(i -> noteRead(keys.get(i), changes.get(i).wasPresent()));
     }
@@ -165,7 +165,7 @@ public record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports
     private void callAll(String operation, List<K> keys, List<Change<V>> changes) {
         for (int next = firstUndone(changes, 0); next < changes.size(); next = firstUndone(changes, next)) {
             int from = next;
-            Change<V> _ = new DeclinedCallRetry(map, operation).<Change<V>>until(() -> {
+            Change<V> _ = map.<Change<V>>insist(operation, () -> {
                 calls().run(keys, changes, from, changes.size());
                 return changes.get(from).isDone() ? changes.get(from) : null;
             });

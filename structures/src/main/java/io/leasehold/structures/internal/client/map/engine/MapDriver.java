@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.client.map.engine;
 
-import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -15,7 +14,6 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Carries operations out: one, or several at once whose phases share doorbells. Thread-safe.
@@ -125,40 +123,27 @@ public final class MapDriver<K, V> {
     ///
     /// @param end at most [#BATCH_KEYS] behind `first`
     public void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
-        runBatch(name, keys, changes, first, end, null);
+        if (!call(keys, changes, first, end)) {
+            runOneSidedly(name, keys, changes, first, end);
+        }
     }
 
-    /// Carries out any number of changes, in any order. An insertion that needs a split is postponed, and the batches behind it go on while
-    /// another thread splits. After a failure, any of the changes may be left undone.
+    /// Carries out any number of changes, in any order. After a failure, any of them may be left undone.
     public void load(String name, List<K> keys, List<Change<V>> changes) {
-        if (call(keys, changes, 0, keys.size())) {
-            return;
-        }
-        try (BackgroundSplits splits = new BackgroundSplits(context, resizer)) {
+        if (!call(keys, changes, 0, keys.size())) {
             for (int from = 0; from < keys.size(); from += BATCH_KEYS) {
-                runBatch(name, keys, changes, from, Math.min(keys.size(), from + BATCH_KEYS), splits);
+                runBatch(name, keys, changes, from, Math.min(keys.size(), from + BATCH_KEYS));
             }
         }
-        List<Integer> postponed = IntStream.range(0, keys.size()).filter(i -> !changes.get(i).isDone()).boxed().toList();
-        for (List<Integer> batch : Lists.partition(postponed, BATCH_KEYS)) {
-            runBatch(name, Lists.transform(batch, keys::get), Lists.transform(batch, changes::get), 0, batch.size());
-        }
     }
 
-    private void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end, @Nullable BackgroundSplits splits) {
-        if (!call(keys, changes, first, end)) {
-            runOneSidedly(name, keys, changes, first, end, splits);
-        }
-    }
-
-    void runOneSidedly(String name, List<K> keys, List<Change<V>> changes, int first, int end, @Nullable BackgroundSplits splits) {
+    void runOneSidedly(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
         long all = 0;
         for (int i = first; i < end; i++) {
             all |= changes.get(i).isDone() ? 0 : 1L << i - first;
         }
         long gets = RememberedGets.among(changes, first, end) & all;
         Team team = new Team(name, keys, changes, first);
-        team.splits = splits;
         try {
             boolean isWorthIt = RememberedGets.areWorthIt(context, Long.bitCount(gets), end - first);
             team.carryOut(isWorthIt ? beside(team, changes, all & ~gets, gets) : all);
@@ -212,7 +197,6 @@ public final class MapDriver<K, V> {
         private final List<? extends Intent<V>> changes;
         private final int first;
         private final List<Run> runs = new ArrayList<>(BATCH_KEYS / GROUP_KEYS + 1);
-        private @Nullable BackgroundSplits splits;
         private @Nullable RuntimeException failure;
 
         /// @param first what the lowest bit of those that are to be carried out stands for
@@ -239,7 +223,6 @@ public final class MapDriver<K, V> {
             Run run = borrow();
             runs.add(run);
             run.start(name, runs.getFirst());
-            run.splits = splits;
             long left = bits;
             for (int i = 0; i < GROUP_KEYS && left != 0; i++) {
                 int at = first + Long.numberOfTrailingZeros(left);
@@ -320,8 +303,6 @@ public final class MapDriver<K, V> {
         private int count;
         /// For a group only.
         private @Nullable BlockWrites writes;
-        /// For a group of a load only.
-        private @Nullable BackgroundSplits splits;
         /// What `LocationCache.touch` returned.
         @SuppressWarnings("unused")
         private long touched;
@@ -473,7 +454,6 @@ public final class MapDriver<K, V> {
             refused = null;
             budget = null;
             failure = null;
-            splits = null;
             leader = this;
             try {
                 if (borrowed != null) {
@@ -562,19 +542,10 @@ public final class MapDriver<K, V> {
                 MapOperation<K, V> operation = operations.get(i);
                 if (operation.isPosted()) {
                     take(i);
-                    postponeForSplit(operation);
                 }
                 more |= operation.next() != MapStep.DONE;
             }
             return more;
-        }
-
-        private void postponeForSplit(MapOperation<K, V> operation) {
-            MapStep step = operation.next();
-            if (splits != null && (step == MapStep.SPLIT || step == MapStep.AWAIT_SPLIT) && operation.tryPostpone()
-                    && step == MapStep.SPLIT) {
-                splits.start(operation.hash(), operation.subtable());
-            }
         }
 
         /// An operation that is in doubt may have taken effect, whatever has kept it from finding that out.

@@ -2,6 +2,8 @@ package io.leasehold.structures.internal.client.map.engine;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
@@ -14,15 +16,22 @@ import io.leasehold.structures.internal.format.map.NewMap;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the operations of a map on one memory. Thread-safe.
 public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLink link, MapDriver<K, V> driver)
         implements Engine<MapEngine<K, V>> {
+
+    /// About as long as the node lets a request for memory wait for leases to end.
+    private static final long MEMORY_WAIT_NANOS = 2_500_000_000L;
     public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
         return of(context, AccessPath.ONE_SIDED);
     }
@@ -93,7 +102,33 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
 
     /// Makes an update of [ManagedCalls], and returns its results.
     public ByteBuffer update(String operation, ByteBuffer request) {
-        return new DeclinedCallRetry(this, operation).<ByteBuffer>until(() -> link.call(request, true));
+        return this.<ByteBuffer>insist(operation, () -> link.call(request, true));
+    }
+
+    /// Repeats a call of a managed map that the node declines, and removes the [DeclineReason] in between.
+    <T> T insist(String operation, Supplier<@Nullable T> call) {
+        return link.<T>insist(() -> operation + " of '" + context.name() + "'", call, this::removeObstacle);
+    }
+
+    private void removeObstacle(RetryDeadline deadline) {
+        DeclineReason obstacle = managedCalls().obstacle();
+        if (obstacle != null && !obstacle.lacksMemory()) {
+            settle(obstacle, new RetryBudget(deadline));
+        } else if (obstacle != null && deadline.elapsedNanos() > Math.min(MEMORY_WAIT_NANOS, deadline.timeoutNanos() / 2)) {
+            throw CapacityException.of(deadline.what() + " had no effect, because its node is full or the principal is at its quota");
+        }
+    }
+
+    private void settle(DeclineReason obstacle, RetryBudget budget) {
+        try {
+            if (obstacle.fullSubtable() != 0) {
+                boolean _ = resizer.split(obstacle.hash(), obstacle.fullSubtable(), budget);
+            } else {
+                resizer.finish(obstacle.hash(), 0, budget);
+            }
+        } catch (OutcomeUnknownException _) {
+            // The operation itself has not run, and the steps of a split can be repeated.
+        }
     }
 
     public ManagedCalls managedCalls() {

@@ -70,7 +70,6 @@ final class MapOperation<K, V> {
     private @Nullable MemorySegment recalled;
     private boolean isCached;
     private boolean hasMissed;
-    private boolean isPostponed;
     /// Whether the word that [#swap] expects was remembered, and not read by this operation.
     private boolean isUnseen;
     /// Whether the decision replaces a value that the caller wants, and that the operation has not read.
@@ -103,7 +102,6 @@ final class MapOperation<K, V> {
     /// Takes a key on; [#begin()] has to follow.
     void prepare(K key, Intent<V> newIntent) {
         intent = newIntent;
-        isPostponed = false;
         next = MapStep.AGAIN;
         phase = Phase.LOCATE;
         block.begin(key, newIntent);
@@ -210,13 +208,6 @@ final class MapOperation<K, V> {
     /// Ends without a result.
     void giveUp() {
         next = MapStep.DONE;
-    }
-
-    /// Ends an operation that waits for a split, if it has left nothing behind. Its intent is then still to be carried out.
-    boolean tryPostpone() {
-        isPostponed = doubt == null && !swap.owes();
-        next = isPostponed ? MapStep.DONE : next;
-        return isPostponed;
     }
 
     long hash() {
@@ -445,7 +436,7 @@ final class MapOperation<K, V> {
     /// @param wasPosted whether the steps of the last phase may have been carried out
     void end(boolean normally, boolean wasPosted) {
         near.end();
-        if (intent != null && !isPostponed && (next == MapStep.DONE || hasTakenEffect())) {
+        if (intent != null && (next == MapStep.DONE || hasTakenEffect())) {
             intent.done();
         }
         intent = null;
