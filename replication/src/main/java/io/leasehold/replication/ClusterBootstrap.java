@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -85,6 +86,17 @@ final class ClusterBootstrap {
         }
     }
 
+    /// Refuses to go on beside a member that this release no longer speaks to. One that returns later stops at the first entry that it
+    /// cannot read.
+    void requireNoOldMember() {
+        for (int node = 0; node < listed.size(); node++) {
+            if (node != data.identity().node() && HealthProbe.areUnknownTo(client.peers(), node, TIMEOUT)) {
+                throw refusal("node " + node + " runs 0.2.0, and a member of 0.4.0 works only beside 0.3.0 or later. Upgrade all members to"
+                        + " 0.3.0 first, or stop all of them before you start one with 0.4.0");
+            }
+        }
+    }
+
     /// Notes the node's address in its directory. A copy has the ids of its original, so the other members could not tell the two apart.
     ///
     /// @param isOriginalAt whether another run of this member responds at an address
@@ -107,6 +119,9 @@ final class ClusterBootstrap {
         int node = data.identity().node();
         client.peers().bindTo(0);
         Map<String, Long> others = clusters();
+        if (!others.isEmpty()) {
+            requireNoOldMember();
+        }
         Multiset<Long> ids = Multisets.copyHighestCountFirst(HashMultiset.create(Collections2.filter(others.values(), id -> id != 0)));
         if (!ids.isEmpty()) {
             long commonest = ids.iterator().next();

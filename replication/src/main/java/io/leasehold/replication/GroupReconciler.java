@@ -9,7 +9,6 @@ import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
-import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -19,7 +18,6 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,7 +29,6 @@ final class GroupReconciler {
     private static final System.Logger LOG = System.getLogger(GroupReconciler.class.getName());
     /// A group returns to its first node when that has been back for so long, which keeps the leaders spread.
     private static final Duration RETURN_AFTER = Duration.ofSeconds(5);
-    private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
     private static final int CATALOGUE = Place.CATALOGUE.group();
 
     private final DataDirectory data;
@@ -95,18 +92,14 @@ final class GroupReconciler {
         }
     }
 
-    /// A new cluster replicates its locks before it serves anyone, unless a founder is of 0.2.0.
+    /// A new cluster replicates its locks before it serves anyone.
     private void found(Proposer proposer) {
         // A leader that is still applying its log after a restart sees no cluster either.
         NodeAnswer latest = proposer.propose(Command.repeatable(0, new Operation.Find("")), null, 0).join().answer();
         if (!(latest instanceof NodeAnswer.Listing listing) || listing.layout().cluster() != 0) {
             return;
         }
-        List<Integer> others = admission.founders().stream().map(Layout.Member::node).filter(node -> node != self).toList();
-        Map<Integer, Boolean> upgraded = HealthProbe.upgraded(client.peers(), others, CHECKUP_TIMEOUT);
-        boolean hasHeardMost = 2 * (upgraded.size() + 1) > others.size() + 1;
-        if (upgraded.containsValue(false)
-                || (hasHeardMost && proposer.propose(new LockChange.Replicate(true)).join().answer() instanceof NodeAnswer.Lock)) {
+        if (proposer.propose(new LockChange.Replicate(true)).join().answer() instanceof NodeAnswer.Lock) {
             Operation found = new Operation.Found(client.random().nextLong(1, Long.MAX_VALUE), admission.founders());
             Response _ = proposer.propose(Command.repeatable(0, found), null, 0).join();
         }

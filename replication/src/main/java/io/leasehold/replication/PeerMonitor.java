@@ -3,7 +3,6 @@ package io.leasehold.replication;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.raft.Groups;
-import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -41,8 +40,6 @@ final class PeerMonitor {
     private final long startNanos;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
     private final Map<Integer, Integer> misses = new ConcurrentHashMap<>();
-    /// The members that have shown to be of a later release than 0.2.0, to which none returns.
-    private final Set<Integer> upgraded = ConcurrentHashMap.newKeySet();
     private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
     private final Set<Integer> askingTime = ConcurrentHashMap.newKeySet();
     private volatile long timeAskedNanos;
@@ -72,7 +69,6 @@ final class PeerMonitor {
         List<Integer> members = peers.holders(Place.CATALOGUE.group());
         heard.keySet().retainAll(members);
         misses.keySet().retainAll(members);
-        upgraded.retainAll(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
                 Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects));
@@ -95,9 +91,6 @@ final class PeerMonitor {
             Heard before = heard.get(node);
             if (status.isPresent()) {
                 misses.remove(node);
-                if (!upgraded.contains(node) && HealthProbe.areKnownTo(peers, node, TIMEOUT)) {
-                    upgraded.add(node);
-                }
                 heard.put(node, new Heard(status.get().roomBytes(), askHeapLead(node, before),
                         before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
@@ -180,12 +173,6 @@ final class PeerMonitor {
     /// The others that respond.
     List<Integer> responding() {
         return List.copyOf(heard.keySet());
-    }
-
-    /// Whether a member of 0.2.0 may be running, which would stop at an authority of another length than the usual one.
-    boolean mayIncludeEarlierRelease() {
-        return peers.holders(Place.CATALOGUE.group()).stream()
-                .anyMatch(node -> node != self && !upgraded.contains(node) && misses.getOrDefault(node, 0) < MISSES_PER_WARNING);
     }
 
     boolean hasRespondedFor(int node, Duration time) {

@@ -24,6 +24,7 @@ record ReplicaAccessPolicy(AccessPolicy policy, String applier, boolean authenti
 
     private static final Target CALLS = new Target(Kind.NAMED, Request.TARGET);
     private static final Set<AccessRight> READ = Set.of(AccessRight.READ);
+    private static final Set<AccessRight> READ_AND_WRITE = Set.of(AccessRight.READ, AccessRight.WRITE);
 
     @Override
     public boolean allows(String principal, Target target, Set<AccessRight> rights) {
@@ -74,7 +75,7 @@ record ReplicaAccessPolicy(AccessPolicy policy, String applier, boolean authenti
 
     /// Asks the policy about a request, before it is proposed. A policy that throws has refused.
     void check(String principal, Target target, boolean writes) {
-        Set<AccessRight> rights = writes ? Set.of(AccessRight.READ, AccessRight.WRITE) : READ;
+        Set<AccessRight> rights = writes ? READ_AND_WRITE : READ;
         boolean isForNodes = authenticates && target.equals(RAFT);
         require(principal, writes ? "change" : "read", target,
                 () -> isForNodes ? principal.equals(NODE_PRINCIPAL) : policy.allows(principal, target, rights));

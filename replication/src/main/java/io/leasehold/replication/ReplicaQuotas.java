@@ -63,7 +63,7 @@ final class ReplicaQuotas {
 
     private static boolean mayStore(Operation operation) {
         return switch (operation) {
-            case Operation.Edits(List<Edit> edits) -> edits.stream().anyMatch(edit -> edit.action() == Edit.Action.WRITE);
+            case Operation.Edits(List<Edit> edits) -> Edit.hasAny(edits, Edit.Action.WRITE);
             case Operation.Put _, Operation.Write _, Operation.FetchAdd _, Operation.CompareSwap _, Operation.Create _ -> true;
             // The caller asks only about those that may grow.
             case Operation.OnObject _ -> true;

@@ -27,7 +27,6 @@ import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.GroupContext;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Timeouts;
-import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.internal.backup.OfflineExporter;
@@ -244,12 +243,12 @@ public final class ReplicationNode implements DurableNode {
         this.admission = admission;
         GroupContext surroundings = new GroupContext(memory, objects, options.clock(), neighbours::majorityMicros, random,
                 group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
-                () -> neighbours.mayIncludeEarlierRelease() ? Entry.Authorise.USUAL_MILLIS : timeouts.authorityMillis(),
                 neighbours::areAllCurrent, health::condition, activity, this::fail);
         Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), neighbours, health, timeouts, options.clock(),
                 activity, this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
+        data.migrate(admission::requireNoOldMember);
         admission.requireNoOriginal(address -> isOriginalAt(address, own.get()));
         if (data.identity().hasJoined()) {
             admission.requireOwnCluster();

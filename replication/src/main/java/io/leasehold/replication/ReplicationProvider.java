@@ -20,7 +20,6 @@ import io.leasehold.replication.state.ObjectReplicaState;
 import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.replication.stream.IncomingStreams;
-import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
@@ -35,19 +34,16 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the calls of clients and of other nodes. Thread-safe.
 final class ReplicationProvider implements CallProvider, StreamHandler, IncomingStreams.Service, DurableIdentity {
     private static final int NAMES_MAX = 256;
-    private static final Duration CHECKUP_TIMEOUT = Duration.ofSeconds(1);
 
     private final ReplicaAccessPolicy guard;
     private final ReplicaQuotas quotas;
@@ -223,9 +219,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         CatalogueState catalogue = all.catalogue();
         if (request.body() instanceof Request.Demands) {
             guard.check(call.principal(), ReservedNames.MEMBERS, true);
-            return ifUpgraded(all, () -> CompletableFuture.supplyAsync(() -> new Response(0,
+            return CompletableFuture.supplyAsync(() -> new Response(0,
                     new NodeAnswer.Data(new Encoder().list(catalogue.demands(), (out, demand) -> demand.encode(out)).toBytes())),
-                    raftThreads));
+                    raftThreads);
         }
         if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
             return new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(), raftThreads).serve(asked);
@@ -245,19 +241,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (catalogue.layout().cluster() == 0) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
-        int bytes = call.bytes();
-        return CatalogueState.needsUpgrade(known) ? ifUpgraded(all, () -> proposer.propose(command, null, bytes))
-                : proposer.propose(command, null, bytes);
-    }
-
-    /// Refuses unless all members are known to be of a later release than 0.2.0.
-    private CompletableFuture<Response> ifUpgraded(Groups all, Supplier<CompletableFuture<Response>> action) {
-        CatalogueState catalogue = all.catalogue();
-        return catalogue.isUpgraded() ? action.get()
-                : CompletableFuture.supplyAsync(() -> HealthProbe.mayBeEarlier(all.peers(), catalogue.layout(), CHECKUP_TIMEOUT),
-                        raftThreads)
-                        .thenCompose(nodes -> nodes.isEmpty() ? action.get()
-                                : now(new NodeAnswer.Invalid("the nodes " + nodes + " run 0.2.0, or do not respond")));
+        return proposer.propose(command, null, call.bytes());
     }
 
     private Response names(String principal, CatalogueState catalogue, String after) {
@@ -342,8 +326,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {
             guard.checkChange(call.principal(), spec.target(), load);
             int bytes = load.bytes().length;
-            return isFull(call, load, bytes) ? now(new NodeAnswer.Full())
-                    : ifUpgraded(Objects.requireNonNull(host.groups()), () -> proposer.propose(command, spec, call.bytes()));
+            return isFull(call, load, bytes) ? now(new NodeAnswer.Full()) : proposer.propose(command, spec, call.bytes());
         }
         return proposer.query((Request.Query) body, spec);
     }

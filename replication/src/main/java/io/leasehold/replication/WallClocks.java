@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -14,8 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The wall clocks of the members, as this node has read them. A reading goes on by this node's monotonic clock, so a step of its own wall
@@ -82,19 +81,25 @@ final class WallClocks {
     /// @return empty until most of `members` agree on it, or two clocks have waited for that in vain
     OptionalLong majorityMicros(List<Integer> members) {
         long nowNanos = clock.getAsLong();
-        long[] times = LongStream.concat(LongStream.of(ownMicros()),
-                readingsOf(members).mapToLong(reading -> reading.micros + (nowNanos - reading.receivedNanos) / 1000)).sorted().toArray();
-        long median = times[(times.length - 1) / 2];
-        long agreeing = LongStream.of(times).filter(time -> Math.abs(time - median) <= SKEW_MICROS_MAX).count();
+        List<Long> times = new ArrayList<>(List.of(ownMicros()));
+        for (Reading reading : readingsOf(members)) {
+            times.add(reading.micros + (nowNanos - reading.receivedNanos) / 1000);
+        }
+        times.sort(null);
+        long median = times.get((times.size() - 1) / 2);
+        int agreeing = 0;
+        for (long time : times) {
+            agreeing += Math.abs(time - median) <= SKEW_MICROS_MAX ? 1 : 0;
+        }
         Long sinceNanos = firstNanos.get();
-        boolean hasWaited = times.length > 1 && sinceNanos != null && nowNanos - sinceNanos >= QUORUM_WAIT.toNanos();
+        boolean hasWaited = times.size() > 1 && sinceNanos != null && nowNanos - sinceNanos >= QUORUM_WAIT.toNanos();
         return !members.isEmpty() && (isMajority(agreeing, members) || hasWaited) ? OptionalLong.of(median) : OptionalLong.empty();
     }
 
     /// Says so if most of `members` have another time than this node, on the same side of it.
     Optional<String> trouble(List<Integer> members) {
         for (int sign : new int[] {1, -1}) {
-            LongSummaryStatistics gaps = readingsOf(members).mapToLong(reading -> sign * reading.leadMicros)
+            LongSummaryStatistics gaps = readingsOf(members).stream().mapToLong(reading -> sign * reading.leadMicros)
                     .filter(gap -> gap > SKEW_MICROS_MAX).summaryStatistics();
             if (isMajority(gaps.getCount(), members)) {
                 return Optional.of("its wall clock is " + Math.round(gaps.getMin() / 1e6) + " s " + (sign > 0 ? "ahead of" : "behind")
@@ -104,11 +109,20 @@ final class WallClocks {
         return Optional.empty();
     }
 
-    private Stream<Reading> readingsOf(List<Integer> members) {
-        return members.stream().flatMap(node -> Stream.ofNullable(readings.get(node)));
+    /// Each entry needs the time, and streams are slow until the JIT compiler has had thousands of entries.
+    private List<Reading> readingsOf(List<Integer> members) {
+        List<Reading> found = new ArrayList<>();
+        for (int node : members) {
+            Optional.ofNullable(readings.get(node)).ifPresent(found::add);
+        }
+        return found;
     }
 
     private boolean isMajority(long count, List<Integer> members) {
-        return 2 * count > 1 + members.stream().filter(node -> node != self && !abstains(node)).count();
+        int voters = 1;
+        for (int node : members) {
+            voters += node != self && !abstains(node) ? 1 : 0;
+        }
+        return 2 * count > voters;
     }
 }

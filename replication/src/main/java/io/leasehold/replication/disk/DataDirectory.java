@@ -49,8 +49,8 @@ public final class DataDirectory implements AutoCloseable {
         this.identity = identity;
     }
 
-    /// Locks and checks a directory, and creates it if it is missing or empty. It repairs what a crash has left, and migrates earlier
-    /// formats.
+    /// Locks and checks a directory, and creates it if it is missing or empty. It repairs what a crash has left, and prepares an
+    /// earlier format for its [migration][#migrate].
     ///
     /// @throws UncheckedIOException if the node cannot use it
     public static DataDirectory open(Path path, int node, RandomGenerator random) {
@@ -143,10 +143,15 @@ public final class DataDirectory implements AutoCloseable {
             throw new IOException("it belongs to node " + identity.node() + ", not to node " + node);
         }
         GroupFiles.recover(root, identity);
+        return identity;
+    }
+
+    /// Makes a directory of an earlier format one that its release cannot open any more, unless `check` throws.
+    public void migrate(Runnable check) {
         if (identity.format() < DirectoryIdentity.FORMAT) {
-            write(root, identity.inCurrentFormat());
+            check.run();
+            update(DirectoryIdentity::inCurrentFormat);
         }
-        return identity.inCurrentFormat();
     }
 
     private static DirectoryIdentity read(Path root) throws IOException {

@@ -1,6 +1,5 @@
 package io.leasehold.replication.raft;
 
-import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -10,10 +9,9 @@ import org.apache.ratis.server.RaftServer;
 /// Takes a follower's appends off the common pool, which an application that embeds the member may occupy.
 ///
 /// Ratis chains each append to the last one by `thenComposeAsync`, and has no setting for the executor. A stage inherits that from the one
-/// before it, so one stage of this kind redirects all later appends. A version that lacks the private fields keeps the common pool.
+/// before it, so one stage of this kind redirects all later appends. The step only passes its append to another pool of Ratis, so it
+/// needs no thread of its own. A version that lacks the private fields keeps the common pool.
 final class AppendChain<T> extends CompletableFuture<T> {
-    private static final Executor WORKERS = Threads.upkeep("leasehold-append")::start;
-
     private AppendChain() {
     }
 
@@ -40,6 +38,6 @@ final class AppendChain<T> extends CompletableFuture<T> {
 
     @Override
     public Executor defaultExecutor() {
-        return WORKERS;
+        return Runnable::run;
     }
 }

@@ -5,7 +5,6 @@ import io.leasehold.replication.state.Tables;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -16,10 +15,9 @@ import java.util.random.RandomGenerator;
 /// @param clock in nanoseconds, for authorities
 /// @param majorityMicros the time of most members' wall clocks; empty until the node has compared enough of them
 /// @param room how much more the replicas of a group may store
-/// @param authorityMillis how long the next authority is to last
 /// @param mayLogTerms whether all members are known to be later than 0.3.0
 /// @param onFailure stops the node, because a replica cannot go on
 public record GroupContext(Tables tables, ObjectHost objects, LongSupplier clock, Supplier<OptionalLong> majorityMicros,
-        RandomGenerator random, IntToLongFunction room, Timeouts timeouts, IntSupplier authorityMillis, BooleanSupplier mayLogTerms,
+        RandomGenerator random, IntToLongFunction room, Timeouts timeouts, BooleanSupplier mayLogTerms,
         Supplier<NodeHealth> condition, Activity activity, Consumer<Throwable> onFailure) {
 }

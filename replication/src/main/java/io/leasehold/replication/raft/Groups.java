@@ -222,18 +222,14 @@ public final class Groups implements AutoCloseable {
         return new TreeMap<>(running).values().stream().map(one -> {
             DivisionInfo role = one.division().getInfo();
             return new NodeAnswer.Progress(one.group(), Names.node(role.getLeaderId()), role.getCurrentTerm(), role.getLastAppliedIndex(),
-                    one.storedBytes(), nodesOf(one));
+                    one.storedBytes(), one.voters());
         }).toList();
     }
 
     /// The nodes that a group consists of, as far as this node knows; none if it has no replica.
     public List<Integer> voters(int group) {
         RunningReplica one = running.get(group);
-        return one == null ? List.of() : nodesOf(one);
-    }
-
-    private static List<Integer> nodesOf(RunningReplica one) {
-        return members(one).stream().map(Names::node).sorted().toList();
+        return one == null ? List.of() : one.voters();
     }
 
     /// Whether a leader on another node calls this one.

@@ -16,6 +16,9 @@ final class ProposalQueue<T> {
     /// The taker stops lingering when no request has come for this part of its time.
     private static final int LULLS = 4;
 
+    /// After a patient wait in vain, so many end at a lull.
+    private static final int IMPATIENT_WAITS = 8;
+
     private final int batchBytes;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -23,6 +26,7 @@ final class ProposalQueue<T> {
     private long waitingBytes;
     /// So many requests wake the taker.
     private int awaited = 1;
+    private int impatientWaits;
     private boolean isClosed;
 
     /// @param batchBytes the most that a batch of several requests has
@@ -72,15 +76,18 @@ final class ProposalQueue<T> {
         }
     }
 
-    /// Lingers until `expected` requests wait, but for `nanos` at most, and only while they keep coming.
+    /// Lingers until `expected` requests wait, but for `nanos` at most. Unless that has succeeded lately, it lingers only while they keep
+    /// coming.
     void linger(int expected, long nanos) throws InterruptedException {
         lock.lock();
         try {
             awaited = expected;
-            for (int lull = 0, seen = -1; lull < LULLS && waiting.size() > seen && !isEnough(); lull++) {
+            boolean isPatient = impatientWaits == 0;
+            for (int lull = 0, seen = -1; lull < LULLS && (isPatient || waiting.size() > seen) && !isEnough(); lull++) {
                 seen = waiting.size();
                 long _ = changed.awaitNanos(nanos / LULLS);
             }
+            impatientWaits = isEnough() ? 0 : isPatient ? IMPATIENT_WAITS : impatientWaits - 1;
         } finally {
             awaited = 1;
             lock.unlock();

@@ -35,7 +35,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -76,15 +75,24 @@ public final class Proposer {
     private volatile Future<?> renewal = CompletableFuture.completedFuture(null);
     private volatile boolean isClosed;
 
-    private static final class Pending {
+    /// A request, and the future of its response.
+    private final class Pending extends CompletableFuture<Response> {
         /// The last has the answer.
         final List<Entry.Item> items;
         final int bytes;
-        final CompletableFuture<Response> response = new CompletableFuture<>();
 
         Pending(List<Entry.Item> items, int bytes) {
             this.items = items;
             this.bytes = bytes;
+        }
+
+        /// Clients repeat what has timed out, so the backlog of a leader that cannot apply would otherwise grow without bound.
+        @Override
+        public boolean cancel(boolean interrupts) {
+            if (!isDone()) {
+                backlog.withdraw(this);
+            }
+            return super.cancel(interrupts);
         }
     }
 
@@ -158,7 +166,7 @@ public final class Proposer {
         if (known != null && known.isMostlyLeft(node.clock().getAsLong()) && replica.find(slot) != null) {
             return CompletableFuture.completedFuture(authority(slot, known));
         }
-        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(node.authorityMillis().getAsInt()), 0);
+        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(node.timeouts().authorityMillis()), 0);
         return renewed.thenCompose(response -> {
             if (!(response.answer() instanceof NodeAnswer.Value)) {
                 return renewed;
@@ -293,15 +301,9 @@ public final class Proposer {
                 : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
         Pending pending = new Pending(items, bytes + ITEM_BYTES);
         if (!backlog.add(pending, pending.bytes)) {
-            pending.response.complete(redirect());
+            pending.complete(redirect());
         }
-        // Clients repeat what has timed out, so the backlog of a leader that cannot apply would otherwise grow without bound.
-        CompletableFuture<Response> _ = pending.response.whenComplete((_, _) -> {
-            if (pending.response.isCancelled()) {
-                backlog.withdraw(pending);
-            }
-        });
-        return pending.response;
+        return pending;
     }
 
     private void run() {
@@ -347,7 +349,7 @@ public final class Proposer {
             tickAgain();
         }
         if (callers > 1) {
-            backlog.linger(callers, Math.min(entryNanos, LINGER_NANOS_MAX));
+            backlog.linger(callers, Math.min(2 * entryNanos, LINGER_NANOS_MAX));
         }
     }
 
@@ -400,10 +402,10 @@ public final class Proposer {
 
     private void respond(Pending pending, NodeAnswer answer) {
         if (!answer.equals(GroupStateMachine.DEFERRED)) {
-            pending.response.complete(new Response(replica.timeMicros(), answer));
-        } else if (node.tables().payer().budget().isShortForCalls() || pending.response.isDone() || !backlog.add(pending, pending.bytes)) {
+            pending.complete(new Response(replica.timeMicros(), answer));
+        } else if (node.tables().payer().budget().isShortForCalls() || pending.isDone() || !backlog.add(pending, pending.bytes)) {
             // The client asks again, which it can only when it has taken the responses that fill the heap.
-            pending.response.complete(redirect());
+            pending.complete(redirect());
         }
     }
 
@@ -420,7 +422,7 @@ public final class Proposer {
                         : items);
         RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(server.getId())
                 .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
-                .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry.encode()))).build();
+                .setMessage(new Replica.Proposed(entry, UnsafeByteOperations.unsafeWrap(entry.encode()))).build();
         try {
             List<NodeAnswer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
                     : List.of();
@@ -439,7 +441,7 @@ public final class Proposer {
     }
 
     private void refuse(List<Pending> requests) {
-        requests.forEach(pending -> pending.response.complete(redirect()));
+        requests.forEach(pending -> pending.complete(redirect()));
     }
 
     /// Takes no more requests. The thread ends when Ratis has answered for the entry in flight.

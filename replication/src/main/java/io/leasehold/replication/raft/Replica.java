@@ -33,6 +33,7 @@ import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -71,6 +72,15 @@ public final class Replica extends BaseStateMachine {
     }
 
     private record Watch(BooleanSupplier condition, CompletableFuture<Boolean> ready) {
+    }
+
+    /// An entry as the proposer in this process has made it, so that the leader need not decode that.
+    record Proposed(Entry entry, ByteString content) implements Message {
+
+        @Override
+        public ByteString getContent() {
+            return content;
+        }
     }
 
     /// The answers to an entry, which Ratis hands to the proposer in this process as they are.
@@ -242,7 +252,7 @@ public final class Replica extends BaseStateMachine {
             GroupStateMachine now = machine;
             if (now != null && !isStopped) {
                 promises().beforeApply(TermIndex.valueOf(logged));
-                answers = apply(now, logged);
+                answers = apply(now, logged, transaction.getClientRequest());
             }
         } catch (RuntimeException | Error e) {
             // Ratis would log this and go on, with a replica that differs from the others.
@@ -254,9 +264,10 @@ public final class Replica extends BaseStateMachine {
         return CompletableFuture.completedFuture(new Applied(new AtomicReference<>(answers)));
     }
 
-    private List<NodeAnswer> apply(GroupStateMachine now, LogEntryProto logged) {
+    private List<NodeAnswer> apply(GroupStateMachine now, LogEntryProto logged, @Nullable RaftClientRequest request) {
         ByteString bytes = logged.getStateMachineLogEntry().getLogData();
-        Entry entry = Entry.decode(bytes.asReadOnlyByteBuffer());
+        Entry entry = request != null && request.getMessage() instanceof Proposed own ? own.entry
+                : Entry.decode(bytes.asReadOnlyByteBuffer());
         List<NodeAnswer> answers = List.of();
         // A leader that is deposed and elected again may append what it prepared before it had to wait for the leader in between.
         if (entry.term() == logged.getTerm()) {

@@ -8,6 +8,8 @@ import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.server.RaftServer;
@@ -29,6 +31,14 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
 
     Replica replica() {
         return proposer.replica();
+    }
+
+    /// The nodes that the group consists of, as far as this replica knows.
+    List<Integer> voters() {
+        List<Integer> nodes = new ArrayList<>();
+        division.getRaftConf().getAllPeers().forEach(peer -> nodes.add(Names.node(peer.getId())));
+        nodes.sort(null);
+        return nodes;
     }
 
     long storedBytes() {

@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -38,6 +39,8 @@ public final class CatalogueState extends GroupContents {
 
     private final NavigableMap<String, Structure> byName = new ConcurrentSkipListMap<>();
     private final Map<Place, Spec> byPlace = new ConcurrentHashMap<>();
+    /// How many places each group has, if any.
+    private final Map<Integer, Long> placesByGroup = new HashMap<>();
     /// The names of the structures whose nodes a program has chosen.
     private final Set<String> pinned = new ConcurrentSkipListSet<>();
     private final SlotChooser slots = new SlotChooser();
@@ -45,21 +48,9 @@ public final class CatalogueState extends GroupContents {
     private final LockTable locks = new LockTable(this::layout);
     private volatile Layout layout = Layout.UNFOUNDED;
     private volatile int groupsMade;
-    private volatile boolean isUpgraded;
 
     public Layout layout() {
         return layout;
-    }
-
-    /// Whether a member of 0.2.0 would stop at an operation.
-    public static boolean needsUpgrade(Operation operation) {
-        return operation instanceof Operation.CreateSpread || operation instanceof Operation.Move
-                || (operation instanceof Operation.Create create && create.spec().hasEvents());
-    }
-
-    /// Whether the log has such an operation, so that no member is of 0.2.0.
-    public boolean isUpgraded() {
-        return isUpgraded;
     }
 
     /// One for each group that has structures.
@@ -81,13 +72,11 @@ public final class CatalogueState extends GroupContents {
     }
 
     NodeAnswer apply(LockChange change, ApplyContext now) {
-        isUpgraded = true;
         return locks.apply(change, now);
     }
 
     @Override
     void beginTerm(long id) {
-        isUpgraded = true;
         slots.beginTerm(id);
     }
 
@@ -114,9 +103,6 @@ public final class CatalogueState extends GroupContents {
 
     @Override
     NodeAnswer execute(int slot, Operation operation, ApplyContext now) {
-        if (needsUpgrade(operation)) {
-            isUpgraded = true;
-        }
         if (locks.isReplicated() && Command.repeatable(slot, operation).equals(LockRequest.PROBE)) {
             Encoder out = new Encoder();
             layout.encode(out);
@@ -125,7 +111,7 @@ public final class CatalogueState extends GroupContents {
         try {
             Structure concerned = operation instanceof Operation.OnCatalogue known ? execute(known) : null;
             if (!operation.isQuery()) {
-                assignment.settle(byPlace.keySet().stream().map(Place::group).collect(Collectors.toSet()));
+                assignment.settle(placesByGroup.keySet());
                 publish();
             }
             return new NodeAnswer.Listing(layout, Optional.ofNullable(concerned));
@@ -178,7 +164,7 @@ public final class CatalogueState extends GroupContents {
         Preconditions.checkArgument(create.partitions() >= 1 && create.partitions() <= PARTITIONS_MAX, "partitions is out of range");
         assignment.checkPlaceable(create.spec().name(), create.replicas(), create.nodes());
         List<Place> places = new ArrayList<>();
-        Map<Integer, Long> load = byPlace.keySet().stream().collect(Collectors.groupingBy(Place::group, Collectors.counting()));
+        Map<Integer, Long> load = new HashMap<>(placesByGroup);
         Set<Integer> fixed = pinnedGroups();
         for (int i = 0; i < create.partitions(); i++) {
             places.add(isSpread
@@ -191,7 +177,10 @@ public final class CatalogueState extends GroupContents {
 
     private Structure add(Structure structure) {
         byName.put(structure.spec().name(), structure);
-        structure.places().forEach(place -> byPlace.put(place, structure.spec()));
+        for (Place place : structure.places()) {
+            byPlace.put(place, structure.spec());
+            placesByGroup.merge(place.group(), 1L, Long::sum);
+        }
         return structure;
     }
 
@@ -202,7 +191,10 @@ public final class CatalogueState extends GroupContents {
                     structure.spec().kind().withArticle(), kind.withArticle());
             byName.remove(name);
             pinned.remove(name);
-            structure.places().forEach(byPlace::remove);
+            for (Place place : structure.places()) {
+                byPlace.remove(place);
+                placesByGroup.computeIfPresent(place.group(), (_, count) -> count == 1 ? null : count - 1);
+            }
         }
         return structure;
     }
@@ -217,12 +209,9 @@ public final class CatalogueState extends GroupContents {
         Encoder out = new Encoder().i32(groupsMade);
         layout.encode(out);
         out.list(byName.values(), (each, structure) -> structure.encode(each));
-        // A member of 0.2.0 must be able to load it as long as it can read the log.
-        if (isUpgraded) {
-            out.list(pinned, Encoder::text);
-            locks.encode(out);
-            slots.encode(out);
-        }
+        out.list(pinned, Encoder::text);
+        locks.encode(out);
+        slots.encode(out);
         return Image.of(List.of(out.toBytes()));
     }
 
@@ -231,8 +220,7 @@ public final class CatalogueState extends GroupContents {
         Decoder.read(records.get(), in -> {
             assignment.restore(in.i32(), Layout.decode(in));
             List<Structure> structures = in.list(Structure::decode);
-            isUpgraded = in.hasMore();
-            if (isUpgraded) {
+            if (in.hasMore()) {
                 pinned.addAll(in.list(Decoder::text));
                 locks.load(in);
                 slots.load(in);

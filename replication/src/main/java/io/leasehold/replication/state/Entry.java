@@ -13,6 +13,8 @@ import java.util.List;
 /// @param timeMicros the time of most members' wall clocks, as the leader knows it
 /// @param roomBytes how much the entry may add to the replicas
 public record Entry(long term, long timeMicros, long roomBytes, List<Item> items) {
+    private static final int USUAL_ITEM_BYTES = 256;
+
     /// A part of an entry, which has one answer.
     public sealed interface Item {
     }
@@ -63,7 +65,8 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
     }
 
     public byte[] encode() {
-        return new Encoder().i64(term).i64(timeMicros).i64(roomBytes).list(items, (out, item) -> {
+        Encoder entry = new Encoder(items.size() * USUAL_ITEM_BYTES + Long.SIZE);
+        return entry.i64(term).i64(timeMicros).i64(roomBytes).list(items, (out, item) -> {
             switch (item) {
                 case Run run -> run.command.encode(out.u8(1));
                 case Authorise(int millis) when millis == Authorise.USUAL_MILLIS -> out.u8(2);

@@ -102,7 +102,7 @@ public final class GroupStateMachine {
 
     private void recount() {
         bookkeeping.set(contents.bookkeepingBytes());
-        piecesCharge.set(pieces.stream().mapToLong(Pieces::length).sum());
+        piecesCharge.set(pieces.isEmpty() ? 0 : pieces.stream().mapToLong(Pieces::length).sum());
     }
 
     private List<NodeAnswer> answer(Entry entry, ApplyContext now) {
@@ -199,12 +199,10 @@ public final class GroupStateMachine {
     /// The state after the last entry. The caller must release it.
     public Image capture() {
         Encoder header = new Encoder().i64(timeMicros).list(pieces, (out, piece) -> out.bytes(piece.joined()));
-        // A node of an earlier release must be able to load it as long as it can read the log.
-        int longestMillis = authorityMillis == 0 ? Entry.Authorise.USUAL_MILLIS : authorityMillis;
+        header.i32(authorityMillis == 0 ? Entry.Authorise.USUAL_MILLIS : authorityMillis);
+        // A member of 0.3.0 must be able to load it as long as it can read the log.
         if (!history.isEmpty()) {
-            history.encode(header.i32(longestMillis));
-        } else if (longestMillis != Entry.Authorise.USUAL_MILLIS) {
-            header.i32(longestMillis);
+            history.encode(header);
         }
         return Image.concat(List.of(records -> records.accept(header.toBytes()), kept.capture(), contents.capture()));
     }

@@ -6,8 +6,8 @@ import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.client.map.engine.MapScan;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
+import io.leasehold.structures.internal.node.map.ResidentRows;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -278,11 +279,22 @@ final class Rows {
         /// The scan leaves out each key that has changed by the time it has read it, and the end adds what those held. A key that changes
         /// after the scan has passed it thus appears twice, with the same row.
         void forEach(BiConsumer<byte[], byte[]> action) {
-            ReplicaTable.Scan scan = new ReplicaTable.Scan();
+            BiConsumer<byte[], byte[]> unlessChanged = (key, row) -> {
+                if (!kept.containsKey(new Key(key))) {
+                    action.accept(key, row);
+                }
+            };
+            ResidentRows resident = table.scanner();
+            Supplier<Optional<List<byte[]>>> subtable = () -> Optional.ofNullable(resident.scanNext());
+            for (Optional<List<byte[]>> found = read(subtable); found.isPresent(); found = read(subtable)) {
+                for (int i = 0; i < found.get().size(); i += 2) {
+                    unlessChanged.accept(found.get().get(i), found.get().get(i + 1));
+                }
+            }
+            ReplicaTable.Scan scan = new ReplicaTable.Scan(resident.position());
             Supplier<List<MapScan.Found<byte[], byte[]>>> next = () -> scan.next(table.reader());
             for (List<MapScan.Found<byte[], byte[]>> group = read(next); !group.isEmpty(); group = read(next)) {
-                group.stream().filter(found -> !kept.containsKey(new Key(found.key().value())))
-                        .forEach(found -> action.accept(found.key().value(), found.value().value()));
+                group.forEach(found -> unlessChanged.accept(found.key().value(), found.value().value()));
             }
             before = null;
             kept.forEach((key, row) -> {
@@ -315,7 +327,8 @@ final class Rows {
     }
 
     private static byte[] recordOf(byte[] key, byte[] row) {
-        return new Encoder().bytes(key).bytes(row).toBytes();
+        return ByteBuffer.allocate(2 * Integer.BYTES + key.length + row.length).putInt(key.length).put(key).putInt(row.length).put(row)
+                .array();
     }
 
     /// Reads the records of an image, and shows each key to `index` once, with a view of its row.

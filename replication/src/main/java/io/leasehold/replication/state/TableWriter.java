@@ -7,24 +7,32 @@ import io.leasehold.structures.internal.node.map.ResidentRows;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes a [ReplicaTable] for the applier: through the resident engine where that can, and otherwise one-sidedly. Not
-/// thread-safe, but any thread may use the [#reader()].
+/// thread-safe, but any thread may use the [#reader()] and a [#scanner()].
 final class TableWriter {
     private final ReplicaTable table;
+    private final Supplier<ResidentRows> residents;
     private final ResidentRows resident;
 
     /// Creates the table; see [ReplicaTable#create].
     TableWriter(Session session, String heap, int seed, Pacing pacing) {
         RemoteHeap created = session.openHeap(heap, ReplicaTable.ROOT_BYTES);
         table = ReplicaTable.create(session, created, seed, pacing);
-        resident = new ResidentRows(session, created, ReplicaTable.ROW_CODEC);
+        residents = () -> new ResidentRows(session, created, ReplicaTable.ROW_CODEC);
+        resident = residents.get();
     }
 
     ReplicaTable reader() {
         return table;
+    }
+
+    /// Gives another thread its own way to the resident engine.
+    ResidentRows scanner() {
+        return residents.get();
     }
 
     byte @Nullable [] get(byte[] key) {

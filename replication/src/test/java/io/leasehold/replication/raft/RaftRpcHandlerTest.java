@@ -98,7 +98,7 @@ final class RaftRpcHandlerTest {
                 new GroupContext(new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, random, _ -> { }),
                         ObjectHost.load(System::nanoTime),
                         System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random, _ -> 0,
-                        new Timeouts(Duration.ofSeconds(30)), () -> 700, () -> false,
+                        new Timeouts(Duration.ofSeconds(30)), () -> false,
                         () -> NodeHealth.WELL, new Activity(System::nanoTime), failure::complete));
         groups.start();
     }

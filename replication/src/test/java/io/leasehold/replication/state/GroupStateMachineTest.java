@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What entries mean, without Raft.
 @Timeout(120)
@@ -223,6 +226,27 @@ final class GroupStateMachineTest {
         assertThat(entries(keys)).as("seed %d", RunSeed.value()).isEqualTo(before);
         assertThat(apply(ROOM, new Entry.Run(Command.repeatable(MAP, new Operation.Count()))))
                 .isEqualTo(new NodeAnswer.Value(before.size()));
+    }
+
+    /// The one-sided engine goes on from the subtable of the long row, wherever that lies, while subtables merge behind both.
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10, 20, 30})
+    void aSnapshotHasEachRowThatStaysOnce_whicheverEngineReadsIt(int longKey) {
+        int keys = 6000;
+        IntStream.range(0, keys).forEach(key -> edit(ROOM, key, Edit.Action.WRITE, new byte[key == longKey ? 40_000 : 4]));
+        List<Integer> found = new ArrayList<>();
+
+        ((Structures) machine.contents()).find(MAP).capture().writeTo(record -> {
+            if (record.length > 0) {
+                found.add(ByteBuffer.wrap(record).getInt(Integer.BYTES));
+            }
+            if (found.size() == 1) {
+                IntStream.range(0, keys).filter(key -> key % 10 != 0).forEach(key -> edit(ROOM, key, Edit.Action.REMOVE, Edit.NOTHING));
+            }
+        });
+
+        assertThat(Set.copyOf(found)).hasSize(keys);
+        assertThat(found).filteredOn(key -> key % 10 == 0).hasSize(keys / 10);
     }
 
     /// The resident engine leaves a long row to the one-sided one, which writes at the end of the entry.

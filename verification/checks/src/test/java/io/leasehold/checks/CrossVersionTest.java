@@ -185,7 +185,7 @@ final class CrossVersionTest {
     @Test
     @Tag("long")
     void groupsMoveOnlyOnceAllMembersAreUpgraded(@TempDir Path directory) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(List.of(CURRENT, CURRENT, V0_2_0), directory);
+        try (Nodes nodes = Nodes.startDurable(List.of(V0_3_0, V0_3_0, V0_2_0), directory);
                 DurableClient current = new DurableClient(Link.TCP, nodes.addresses());
                 Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
             GroupMoves moves = GroupMoves.of(client, DurableData.TIMEOUT, _ -> { });
@@ -205,23 +205,46 @@ final class CrossVersionTest {
             current.awaitInSync();
 
             nodes.stop(2);
-            nodes.restart(2, CURRENT);
+            nodes.restart(2, V0_3_0);
             current.awaitInSync();
             moves.move(1, List.of(2, 1, 0));
             current.run(DurableClient.Step.READ);
         }
     }
 
-    /// Both clients work with nodes of 0.2.0, then with each mixture, and then with current nodes on the same directories.
-    private static void upgrade(Path directory, Link link, int size, boolean awaitsLead) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(Collections.nCopies(size, V0_2_0), directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_2_0, DurableClient.class, link, nodes.addresses());
-                DurableClient current = new DurableClient(link, nodes.addresses())) {
+    @Test
+    void aClusterOf020IsUpgradedAllAtOnce_andRefusesToGoNodeByNode(@TempDir Path directory) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(List.of(V0_2_0, V0_2_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_2_0, DurableClient.class, Link.TCP, nodes.addresses());
+                DurableClient current = new DurableClient(Link.TCP, nodes.addresses())) {
             writeInTurn(released, current);
             shareArenaAndLock(released, current);
+            assertThatThrownBy(() -> replicateLocks(nodes, released, false)).hasMessageContaining("are of 0.2.0");
+
+            nodes.stop(0);
+            assertThat(nodes.refusalOf(0, CURRENT)).contains("node 1 runs 0.2.0", "0.4.0", "0.3.0 first, or stop all");
+            nodes.restart(0, V0_2_0);
+            current.awaitInSync();
+            nodes.stop(0);
+            nodes.stop(1);
+            nodes.restart(0, CURRENT);
+            nodes.restart(1, CURRENT);
+            current.awaitInSync();
+
+            writeInTurn(released, current);
+            shareArenaAndLock(released, current);
+            replicateLocks(nodes, released, Tier.of(false, true));
+        }
+    }
+
+    /// Both clients work with nodes of 0.3.0, then with each mixture, and then with current nodes on the same directories.
+    private static void upgrade(Path directory, Link link, int size, boolean awaitsLead) throws Exception {
+        try (Nodes nodes = Nodes.startDurable(Collections.nCopies(size, V0_3_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, DurableClient.class, link, nodes.addresses());
+                DurableClient current = new DurableClient(link, nodes.addresses())) {
+            writeInTurn(released, current);
             for (int node = 0; node < size; node++) {
                 int upgraded = node;
-                assertThatThrownBy(() -> replicateLocks(nodes, released, false)).hasMessageContaining("are of 0.2.0");
                 nodes.stop(upgraded);
                 if (size > 2) {
                     // The other two need each other now, whatever their versions.
@@ -236,8 +259,6 @@ final class CrossVersionTest {
                 }
                 writeInTurn(released, current);
             }
-            shareArenaAndLock(released, current);
-            replicateLocks(nodes, released, awaitsLead);
         }
     }
 

@@ -78,11 +78,14 @@ final class Nodes implements AutoCloseable {
     }
 
     private void launch(int node, Version version) throws IOException {
+        versions.put(node, version);
+        processes.put(node, Child.start(jvmOf(node, version), Map.of()));
+    }
+
+    private Jvm jvmOf(int node, Version version) throws IOException {
         List<Object> arguments = new ArrayList<>(options.apply(node));
         arguments.addAll(List.of("--memory", "192m", "--node", node, "--until-stdin-closes"));
-        Jvm jvm = Jvm.of("io.leasehold.lease.NodeMain").classPath(version.classPath()).arguments(arguments);
-        versions.put(node, version);
-        processes.put(node, Child.start(jvm, Map.of()));
+        return Jvm.of("io.leasehold.lease.NodeMain").classPath(version.classPath()).arguments(arguments);
     }
 
     private void awaitListening(int node) throws IOException {
@@ -111,6 +114,14 @@ final class Nodes implements AutoCloseable {
     void restart(int node, Version version) throws IOException {
         launch(node, version);
         awaitListening(node);
+    }
+
+    /// Starts a node that was stopped and is to refuse that, and returns what it has said when it has ended.
+    String refusalOf(int node, Version version) throws IOException {
+        Process process = jvmOf(node, version).shortLived().builder().redirectErrorStream(true).start();
+        String said = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.onExit().join().exitValue()).as(said).isOne();
+        return said;
     }
 
     /// Kills the nodes, and waits until none can write to its directory.

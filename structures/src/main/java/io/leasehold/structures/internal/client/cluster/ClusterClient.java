@@ -5,7 +5,6 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.ObjectOperationException;
@@ -42,7 +41,7 @@ public final class ClusterClient {
     public static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
     /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
-    private static final int LANES_MAX = 256;
+    private static final int LANES_MAX = 1024;
     /// A group forgets a lane after twice as long.
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
@@ -166,7 +165,7 @@ public final class ClusterClient {
             Response _ = runSince(LogPosition.NONE, place, query, deadline);
             hasLostWatch = false;
         }
-        if (!Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
+        if (!lanesLeft.tryAcquire() && !Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
             throw deadline.unavailable("it has waited for the handle's other operations", null);
         }
         Lane lane = Objects.requireNonNullElseGet(idle.pollFirst(), () -> new Lane(new UUID(random.nextLong(), random.nextLong())));
@@ -242,8 +241,12 @@ public final class ClusterClient {
         try {
             Response response = search.send(body, since);
             // An earlier time is always safe, and a later one may be from before a restore.
-            contacts.put(group, response.timeMicros() == 0 ? contact(group).with(search.node())
-                    : new Contact(search.node(), response.timeMicros(), pacing.clock().getAsLong()));
+            Contact last = contact(group);
+            boolean tellsTime = response.timeMicros() != 0 && (response.timeMicros() != last.timeMicros || isIdle(group));
+            if (tellsTime || last.leader != search.node()) {
+                contacts.put(group, tellsTime ? new Contact(search.node(), response.timeMicros(), pacing.clock().getAsLong())
+                        : last.with(search.node()));
+            }
             return new Reply(search.node(), response);
         } catch (LeaseException e) {
             // Otherwise callers with short timeouts would spend all of them on a silent node, again and again.

@@ -25,11 +25,6 @@ public final class HealthProbe {
         return ask(peers, node, timeout).map(answer -> answer instanceof NodeAnswer.Health health ? health : NodeAnswer.Health.WELL);
     }
 
-    /// Whether a node responds, and is of a later release than 0.2.0.
-    public static boolean areKnownTo(Peers peers, int node, Duration timeout) {
-        return ask(peers, node, timeout).filter(NodeAnswer.Health.class::isInstance).isPresent();
-    }
-
     /// The members that run 0.2.0, or may because they do not respond. One that has never run does not count.
     public static List<Integer> mayBeEarlier(Peers peers, Layout layout, Duration timeout) {
         Map<Layout.Member, CompletableFuture<Boolean>> asked = Maps.toMap(layout.members(), member -> CompletableFuture.supplyAsync(

@@ -29,6 +29,11 @@ public final class HashBits {
         return hash & (1L << depth) - 1;
     }
 
+    /// Where a scan meets a hash: its suffix in reverse, which splits and merges keep in order. It also gives the suffix of a position.
+    public static int position(long hash) {
+        return Integer.reverse((int) hash) >>> (Integer.SIZE - DEPTH_MAX);
+    }
+
     public static int fingerprint(long hash) {
         return (int) (hash >>> FINGERPRINT_SHIFT) & 0xFF;
     }

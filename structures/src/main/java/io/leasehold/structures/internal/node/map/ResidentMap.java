@@ -18,6 +18,7 @@ import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -356,6 +357,29 @@ public final class ResidentMap {
     /// The address of that slot with its bucket, if there is a [#word()].
     public long slot() {
         return pair.withBucket(subtable, pair.address(index));
+    }
+
+    /// Shows `action` the entries from a [position][HashBits#position] to the end of their subtable, and returns the position there. It
+    /// declines a subtable whose entries have more than `bytesMax` together.
+    int scan(int position, int bytesMax, Consumer<BlockBuffer> action) {
+        ResidentSubtable table = resizer().read(HashBits.position(position));
+        table.readHashes();
+        long bytes = 0;
+        for (int i = 0; i < table.words.length; i++) {
+            if (table.isEntry(i) && HashBits.position(table.hash(i)) >= position) {
+                candidate = table.words[i];
+                bytes += (long) SlotWord.units(candidate) * Memory.GRANULE;
+                if (bytes > bytesMax || SlotWord.units(candidate) == SlotWord.LARGE) {
+                    throw new Declined("the entries are too long");
+                }
+                found.read(memory, SlotWord.address(candidate), SlotWord.units(candidate) * Memory.GRANULE);
+                if (!found.isKeyIntact() || found.firstWord() != firstWord || !found.isValueIntact()) {
+                    throw new Declined("a block is damaged");
+                }
+                action.accept(found);
+            }
+        }
+        return (position | ((1 << (HashBits.DEPTH_MAX - table.depth)) - 1)) + 1;
     }
 
     /// Removes the entries of one subtable that have expired.

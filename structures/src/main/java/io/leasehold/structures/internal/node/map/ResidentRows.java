@@ -8,9 +8,11 @@ import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
+import io.leasehold.structures.internal.format.map.HashBits;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class ResidentRows {
     /// A row that needs so many splits is left.
     private static final int ATTEMPTS_MAX = 48;
+    /// The applier waits while a scan reads one subtable.
+    private static final int SCANNED_BYTES_MAX = 1 << 20;
 
     private final Supplier<@Nullable ResidentCaller> callers;
     private final String rowCodec;
@@ -30,6 +34,7 @@ public final class ResidentRows {
     private @Nullable ResidentMap map;
     private byte @Nullable [] found;
     private boolean hasWritten;
+    private int position;
 
     /// @param session has opened `heap`; a successor takes its place when it ends
     public ResidentRows(Session session, RemoteHeap heap, String rowCodec) {
@@ -117,6 +122,25 @@ public final class ResidentRows {
             lookUp(view, key, false);
             return row == null ? remove(mapIn(view)) : store(mapIn(view), key, row, 0, row.length);
         });
+    }
+
+    /// Returns the keys and rows of the next subtable, in turns. It returns `null` at the end, and where it leaves the rest of the scan to
+    /// the one-sided engine.
+    public @Nullable List<byte[]> scanNext() {
+        List<byte[]> keysAndRows = new ArrayList<>();
+        boolean hasRead = position < 1 << HashBits.DEPTH_MAX && visit(view -> {
+            position = mapIn(view).scan(position, SCANNED_BYTES_MAX, block -> {
+                keysAndRows.add(block.copyOfKey());
+                keysAndRows.add(block.copyOfValue());
+            });
+            return true;
+        });
+        return hasRead ? keysAndRows : null;
+    }
+
+    /// The [position][HashBits#position] up to which [#scanNext] has come.
+    public int position() {
+        return position;
     }
 
     /// Whether it has changed a row since the last call.

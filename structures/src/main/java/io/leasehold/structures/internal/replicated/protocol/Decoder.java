@@ -90,7 +90,7 @@ public final class Decoder {
     public <T> List<T> list(Function<Decoder, T> each) {
         int count = i32();
         require(count);
-        List<T> values = new ArrayList<>();
+        List<T> values = new ArrayList<>(Math.min(count, Operation.BATCH_MAX));
         while (values.size() < count) {
             values.add(each.apply(this));
         }

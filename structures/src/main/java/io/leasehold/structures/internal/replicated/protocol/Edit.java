@@ -51,6 +51,15 @@ public record Edit(byte[] key, Condition condition, byte[] digest, Action action
         return new Edit(key, Condition.ALWAYS, NOTHING, Action.KEEP, NOTHING, 0, true);
     }
 
+    public static boolean hasAny(List<Edit> edits, Action action) {
+        for (int i = 0; i < edits.size(); i++) {
+            if (edits.get(i).action == action) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Stands for a value in the log, so that a conditional write does not carry two values.
     public static byte[] digestOf(MemorySegment value) {
         return Hashing.sha256().hashBytes(value.asByteBuffer()).asBytes();

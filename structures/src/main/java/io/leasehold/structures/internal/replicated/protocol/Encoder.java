@@ -16,9 +16,18 @@ import org.jspecify.annotations.Nullable;
 public final class Encoder {
     private static final int LONG_BYTES = 64 << 10;
 
-    private ByteBuffer buffer = ByteBuffer.allocate(128);
+    private ByteBuffer buffer;
     /// What precedes the buffer, if the message has long values. Those are thus copied only once.
     private @Nullable List<byte[]> parts;
+
+    public Encoder() {
+        this(256);
+    }
+
+    /// @param expectedBytes about how long the message is without its long values
+    public Encoder(int expectedBytes) {
+        buffer = ByteBuffer.allocate(expectedBytes);
+    }
 
     private ByteBuffer room(int bytes) {
         if (buffer.remaining() < bytes) {
@@ -69,7 +78,9 @@ public final class Encoder {
 
     public <T> Encoder list(Collection<T> values, BiConsumer<Encoder, T> each) {
         i32(values.size());
-        values.forEach(value -> each.accept(this, value));
+        for (T value : values) {
+            each.accept(this, value);
+        }
         return this;
     }
 

@@ -29,7 +29,7 @@ public sealed interface Operation {
     default boolean isQuery() {
         return switch (this) {
             case Find _, Count _, Read _, Browse _, BrowseAll _ -> true;
-            case Edits(List<Edit> edits) -> edits.stream().allMatch(edit -> edit.action() == Edit.Action.KEEP);
+            case Edits(List<Edit> edits) -> !Edit.hasAny(edits, Edit.Action.WRITE) && !Edit.hasAny(edits, Edit.Action.REMOVE);
             case Configure configure -> configure.equals(Configure.NOTHING);
             default -> false;
         };

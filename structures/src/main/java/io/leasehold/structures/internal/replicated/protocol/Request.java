@@ -50,8 +50,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     public record Names(String after) implements Body {
     }
 
-    /// Asks the leader of the catalogue what the groups that have structures need of their nodes: `Data`, a list of [GroupRequirements]. It
-    /// is refused whenever an [Operation.Move] would be.
+    /// Asks the leader of the catalogue what the groups that have structures need of their nodes: `Data`, a list of [GroupRequirements].
     public record Demands() implements Body {
     }
 

@@ -91,6 +91,15 @@ public final class MapScan<K, V> {
         return next;
     }
 
+    /// Has a scan that is new leave out the keys before a [position][HashBits#position].
+    public MapScan<K, V> from(int position) {
+        ahead.clear();
+        for (int at = position; at < 1 << HashBits.DEPTH_MAX; at += 1 << (HashBits.DEPTH_MAX - ahead.getLast().depth())) {
+            ahead.addLast(new Part(HashBits.position(at), Math.max(0, HashBits.DEPTH_MAX - Integer.numberOfTrailingZeros(at)), 0));
+        }
+        return this;
+    }
+
     /// The next entries; none if there are no more.
     public List<Found<K, V>> next(Memory memory) {
         List<Found<K, V>> group = new ArrayList<>(GROUP);

@@ -162,7 +162,7 @@ public final class ReplicaReader {
     /// Starts a scan, and returns the source of its groups, with the values of the rows that are not due. It begins in a copy that has all
     /// completed writes. Since it is weakly consistent, it needs no authority after that.
     Supplier<List<MapScan.Found<byte[], byte[]>>> scan() {
-        ReplicaTable.Scan scan = new ReplicaTable.Scan();
+        ReplicaTable.Scan scan = new ReplicaTable.Scan(0);
         AtomicReference<@Nullable View> source = new AtomicReference<>();
         return () -> {
             RetryDeadline deadline = client.begin(what);

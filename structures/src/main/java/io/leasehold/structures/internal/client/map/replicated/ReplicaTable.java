@@ -104,13 +104,20 @@ public final class ReplicaTable implements AutoCloseable {
 
     /// A weakly consistent walk through the rows of a structure, which may go on in another copy. Not thread-safe.
     public static final class Scan {
+        private final int position;
         private @Nullable ReplicaTable table;
         private @Nullable MapScan<byte[], byte[]> scan;
+
+        /// @param position see [MapScan#from]; 0 for all rows
+        public Scan(int position) {
+            this.position = position;
+        }
 
         /// The next keys and rows; none at the end. After a failure the walk goes on where it was.
         public List<MapScan.Found<byte[], byte[]>> next(ReplicaTable copy) {
             MapContext<byte[], byte[]> context = copy.handle.engine().context();
-            MapScan<byte[], byte[]> current = scan == null ? new MapScan<>(context) : copy.equals(table) ? scan : scan.on(context);
+            MapScan<byte[], byte[]> current = scan == null ? new MapScan<>(context).from(position)
+                    : copy.equals(table) ? scan : scan.on(context);
             scan = current;
             table = copy;
             return copy.handle.call(false, map -> current.next(map.context().memory()));
