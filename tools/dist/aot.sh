@@ -37,8 +37,11 @@ make_aot_cache() {
   mkdir "$work" || return 0
   # Systemd would take the readiness of the training's node for that of the real one.
   unset NOTIFY_SOCKET
+  # A later JVM optimises at once what the training has optimised, so the training does that after a fifth of the usual calls.
+  local training=(-Xmx384m -XX:Tier4InvocationThreshold=1000 -XX:Tier4MinInvocationThreshold=300 -XX:Tier4CompileThreshold=3000
+    -XX:Tier4LoadFeedback=1000 -XX:FreqInlineSize=60 -XX:InlineSmallCode=500)
   {
-    without_java_environment nice "${java[@]}" -XX:AOTMode=record "-XX:AOTConfiguration=$work/run" -cp "$class_path" \
+    without_java_environment nice "${java[@]}" "${training[@]}" -XX:AOTMode=record "-XX:AOTConfiguration=$work/run" -cp "$class_path" \
       io.leasehold.tools.TrainingMain "$1" "$work/data" &&
       without_java_environment nice "${java[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$work/run" "-XX:AOTCache=$work/cache" \
         -cp "$class_path" &&

@@ -5,15 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rdma.DeviceOptions;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The run from which the archive's launcher makes an AOT cache. It uses only a node of its own, on a free port of the loopback address.
+/// The run from which the archive's launcher makes an AOT cache. It uses only nodes of its own, on free ports of the loopback address.
 final class TrainingMain {
     private static final List<String> USUAL = List.of("put m k v", "get m k", "get --json m k", "scan m", "remove m k", "push q v", "pop q",
             "add c", "put --replicas 1 r k v", "get r k", "ls", "info m", "status", "destroy m");
+    private static final String LOOPBACK = "127.0.0.1";
+    private static final int MEMBERS = 3;
     private static final List<String> PLAIN = List.of("put m k v", "get m k", "get m missing");
 
     private TrainingMain() {
@@ -21,19 +27,35 @@ final class TrainingMain {
 
     /// Starts a node, and runs the usual commands there. The arguments are the side that runs in this process, `node` or `commands`, and
     /// an empty directory. The other side is a child process, since a JVM loads all classes of its cache.
-    static void main(String[] arguments) throws IOException {
+    static void main(String[] arguments) throws IOException, InterruptedException {
         switch (arguments[0]) {
             case "node" -> trainNode(Path.of(arguments[1]));
             case "commands" -> trainCommands(arguments[1]);
-            default -> runCommands(arguments[1]);
+            default -> {
+                runCommands(arguments[1].split(",", -1)[0]);
+                TrainingLoad.run(arguments[1]);
+            }
         }
         System.exit(0);
     }
 
+    /// Three members share this JVM, so that it records the profiles of a leader and of a follower.
     private static void trainNode(Path data) throws IOException {
-        try (DurableNode durable = DurableNode.start(NodeOptions.ofMemory(64 << 20), data, List.of())) {
-            Process client = child(TrainingMain.class, "client", durable.node().address().toString());
-            Preconditions.checkState(client.onExit().join().exitValue() == 0, "the client has failed");
+        List<Integer> ports = freePorts();
+        List<String> members = ports.stream().map(port -> LOOPBACK + ":" + port).toList();
+        List<DurableNode> nodes = IntStream.range(0, MEMBERS).mapToObj(node -> DurableNode.start(
+                NodeOptions.ofMemory(64 << 20).withNode(node).withDevice(DeviceOptions.soft().withAddress(LOOPBACK, ports.get(node))),
+                data.resolve(String.valueOf(node)), members)).toList();
+        Process client = child(TrainingMain.class, "client", String.join(",", members));
+        Preconditions.checkState(client.onExit().join().exitValue() == 0, "the client has failed");
+        nodes.forEach(DurableNode::close);
+    }
+
+    private static List<Integer> freePorts() throws IOException {
+        InetAddress host = InetAddress.ofLiteral(LOOPBACK);
+        try (ServerSocket first = new ServerSocket(0, 1, host); ServerSocket second = new ServerSocket(0, 1, host);
+                ServerSocket third = new ServerSocket(0, 1, host)) {
+            return List.of(first.getLocalPort(), second.getLocalPort(), third.getLocalPort());
         }
     }
 
@@ -61,7 +83,7 @@ final class TrainingMain {
 
     private static Process child(Class<?> main, String... arguments) throws IOException {
         Stream<String> java = Stream.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1",
-                "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), main.getName());
+                "-Xmx128m", "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), main.getName());
         return new ProcessBuilder(Stream.concat(java, Stream.of(arguments)).toList()).redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }
