@@ -16,7 +16,7 @@ final class BlockingCall extends ClientCall {
     private final Thread caller = Thread.currentThread();
     private final AtomicReference<Role> role = new AtomicReference<>(Role.WAITING);
     private final boolean mayLead;
-    private final AtomicInteger returning;
+    private final @Nullable AtomicInteger returning;
     private byte @Nullable [] result;
     private @Nullable RuntimeException failure;
     /// It publishes the two above.
@@ -24,7 +24,7 @@ final class BlockingCall extends ClientCall {
 
     /// @param returning counts the calls that are done while their callers have yet to run
     BlockingCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state, boolean mayLead,
-            AtomicInteger returning) {
+            @Nullable AtomicInteger returning) {
         super(provider, allocation, isUpdate, payload, state);
         this.mayLead = mayLead;
         this.returning = returning;
@@ -34,8 +34,14 @@ final class BlockingCall extends ClientCall {
     void complete(byte @Nullable [] result, @Nullable RuntimeException failure) {
         this.result = result;
         this.failure = failure;
-        returning.incrementAndGet();
+        if (returning != null) {
+            returning.incrementAndGet();
+        }
         isDone = true;
+        wake();
+    }
+
+    private void wake() {
         if (!caller.equals(Thread.currentThread())) {
             LockSupport.unpark(caller);
         }
@@ -43,9 +49,7 @@ final class BlockingCall extends ClientCall {
 
     @Override
     void expire() {
-        if (!isDone) {
-            LockSupport.unpark(caller);
-        }
+        wake();
     }
 
     @Override
@@ -57,7 +61,7 @@ final class BlockingCall extends ClientCall {
     boolean promote() {
         boolean isPromoted = mayLead && role.compareAndSet(Role.WAITING, Role.PROMOTED);
         if (isPromoted) {
-            LockSupport.unpark(caller);
+            wake();
         }
         return isPromoted;
     }

@@ -4,6 +4,7 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.WaitPolicy;
+import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Yielding;
@@ -55,13 +56,15 @@ final class CallClient {
     private final long silenceNanos;
     private final boolean isQuick;
     private final Queue<ClientCall> queued = new ConcurrentLinkedQueue<>();
-    /// The calls that are queued, or that the node has not ended yet.
+    /// The calls that are queued, or that the node has not ended yet, unless the client is quick.
     private final AtomicInteger open = new AtomicInteger();
-    /// The calls that are done while their callers have yet to run.
+    /// The calls that are done while their callers have yet to run, unless the client is quick.
     private final AtomicInteger returning = new AtomicInteger();
     private final AtomicBoolean hasLeader = new AtomicBoolean();
     private final CallTimeouts timeouts;
     private final Yielding yielding = new Yielding();
+    private final NoInline.Step<BlockingCall, RuntimeException> follow = this::follow;
+    private final NoInline.Step<BlockingCall, RuntimeException> leadFor = this::leadFor;
     private volatile @Nullable CallsInFlight line;
     private volatile boolean isFar;
     private volatile long sentNanos;
@@ -117,10 +120,16 @@ final class CallClient {
 
     private void enqueue(ClientCall call, long timeoutNanos) {
         call.deadlineNanos = call.startNanos + Math.min(timeoutNanos, UNLIMITED_NANOS);
-        open.incrementAndGet();
         queued.add(call);
         if (!isQuick) {
+            open.incrementAndGet();
             timeouts.watch(call.deadlineNanos);
+        }
+    }
+
+    private void countEnd() {
+        if (!isQuick) {
+            open.decrementAndGet();
         }
     }
 
@@ -152,24 +161,24 @@ final class CallClient {
     /// @param extension gives more time whenever that is up, or zero
     byte[] call(String provider, long allocation, boolean isUpdate, byte[] request, long timeoutNanos, Supplier<Duration> extension) {
         BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, isQuick || !Thread.currentThread().isVirtual(),
-                returning);
+                isQuick ? null : returning);
         if (!call.mayLead()) {
             start(call, timeoutNanos);
         } else {
             enqueue(call, timeoutNanos);
             if (hasLeader.compareAndSet(false, true)) {
-                leadFor(call);
+                call.promote();
             } else if (!isQuick || isFar) {
                 sendSoon(call.startNanos);
             }
         }
         try {
-            while (!follow(call)) {
+            while (!NoInline.test(follow, call)) {
                 extend(call, extension);
             }
             return call.result();
         } finally {
-            if (returning.decrementAndGet() == 0 && !isQuick && !queued.isEmpty()) {
+            if (!isQuick && returning.decrementAndGet() == 0 && !queued.isEmpty()) {
                 sendSoon(clock.getAsLong());
             }
         }
@@ -194,7 +203,7 @@ final class CallClient {
     /// If it does not send, the last of the returning callers does, or else the leader.
     private void sendSoon(long nowNanos) {
         CallsInFlight now = line;
-        if (now != null && (isQuick || returning.get() == 0 || nowNanos - sentNanos > GATHER_NANOS) && state.isOpen()) {
+        if (now != null && (returning.get() == 0 || nowNanos - sentNanos > GATHER_NANOS) && state.isOpen()) {
             sentNanos = nowNanos;
             now.send();
         }
@@ -207,7 +216,7 @@ final class CallClient {
         boolean wasInterrupted = false;
         while (call.isPromoted() || !call.isDone()) {
             if (call.isPromoted()) {
-                leadFor(call);
+                boolean _ = NoInline.test(leadFor, call);
             } else if (yields > 0) {
                 yields = yielding.tryYield() ? yields - 1 : 0;
             } else if (isQuick || call.deadlineNanos - clock.getAsLong() > 0) {
@@ -227,14 +236,15 @@ final class CallClient {
         return now.failure() == null && state.isOpen();
     }
 
-    private void leadFor(BlockingCall own) {
+    /// Leads until the call is done or out of time, or the pipe has to be replaced. Returns whether the call is done.
+    private boolean leadFor(BlockingCall own) {
         CallsInFlight now = line;
         own.leave();
         if (now != null && isUsable(now)) {
             long startNanos = clock.getAsLong();
             boolean isTimed = isQuick && !now.hasCalls();
             begin(now, startNanos);
-            int waiters = open.get() + returning.get();
+            int waiters = now.count() + returning.get();
             Predicate<BlockingCall> poll = call -> (now.tryReceive() && call.isDone()) || now.failure() != null;
             boolean hasResponse = !now.pipe.needsRoom() && (now.pipe.isSocket() ? policy.awaitSocket(own, poll, waiters)
                     : policy.await(own, poll, isQuick ? 1 : waiters));
@@ -255,6 +265,7 @@ final class CallClient {
             handOver();
             own.resume();
         }
+        return own.isDone();
     }
 
     /// Takes the first steps of a leader, none of which waits.
@@ -286,10 +297,10 @@ final class CallClient {
         if (now.send() && wasBlocked) {
             hear();
         }
-        long leftNanos = now.pipe.hasOwnTimeout() ? UNLIMITED_NANOS : silenceNanos - (clock.getAsLong() - heardNanos);
+        long leftNanos = now.pipe.isQueuePair() ? UNLIMITED_NANOS : silenceNanos - (clock.getAsLong() - heardNanos);
         try {
             if (leftNanos > 0 && now.hasCalls()) {
-                now.pipe.await(Math.min(Math.min(leftNanos, nanosMax), !isQuick && returning.get() > 0 ? GATHER_NANOS : UNLIMITED_NANOS));
+                now.pipe.await(Math.min(Math.min(leftNanos, nanosMax), returning.get() > 0 ? GATHER_NANOS : UNLIMITED_NANOS));
             }
         } catch (IOException | RuntimeException | Error e) {
             now.fail(e);
@@ -360,11 +371,11 @@ final class CallClient {
     private void connect() {
         try {
             state.requireOpen("call");
-            line = new CallsInFlight(connector.call(), queued, open);
+            line = new CallsInFlight(connector.call(), queued, this::countEnd);
         } catch (Exception | Error e) {
             // A caller that retries at once adds to the queue, and its call deserves an attempt of its own.
             for (int left = queued.size(); left > 0; left--) {
-                open.decrementAndGet();
+                countEnd();
                 queued.remove().fail("the session could not connect", e);
             }
         }

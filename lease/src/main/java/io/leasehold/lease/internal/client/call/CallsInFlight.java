@@ -13,6 +13,7 @@ import io.leasehold.lease.internal.protocol.CallFrame.Refused;
 import io.leasehold.lease.internal.protocol.CallFrame.Request;
 import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.resident.NoInline;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -36,15 +37,16 @@ final class CallsInFlight {
     final Pipe pipe;
 
     private final Queue<ClientCall> queued;
-    private final AtomicInteger open;
+    private final Runnable onEnded;
     private final Queue<ClientCall> withdrawn = new ConcurrentLinkedQueue<>();
     /// How often a turn was asked for. The thread that raises it from 0 has the turn.
     private final AtomicInteger turns = new AtomicInteger();
     private volatile @Nullable Throwable failure;
-    // Only the holder of the turn changes the rest. It writes a count after the table, so the leader may search that without the turn.
+    // Only the holder of the turn changes the rest. The leader searches the table without it, and may miss a call that is new.
     private final Outbox outbox = new Outbox();
     private final Outbox.Transfer ping = new Outbox.Transfer();
-    private final CallConnection.Receiver receiver = this::take;
+    private final NoInline.Step<CallFrame, MalformedMessageException> taking = this::take;
+    private final CallConnection.Receiver receiver = frame -> NoInline.test(taking, frame);
     private final ArrayDeque<Integer> freeIds = new ArrayDeque<>();
     private @Nullable ClientCall[] calls = new ClientCall[8];
     private int count;
@@ -52,15 +54,20 @@ final class CallsInFlight {
     private volatile boolean hasCalls;
 
     /// @param queued has the calls to send
-    /// @param open goes down once for each call, when the node no longer counts it and before it completes
-    CallsInFlight(Pipe pipe, Queue<ClientCall> queued, AtomicInteger open) {
+    /// @param onEnded runs once for each call, when the node no longer counts it and before it completes
+    CallsInFlight(Pipe pipe, Queue<ClientCall> queued, Runnable onEnded) {
         this.pipe = pipe;
         this.queued = queued;
-        this.open = open;
+        this.onEnded = onEnded;
     }
 
     boolean hasCalls() {
         return hasCalls;
+    }
+
+    /// About how many calls are in flight.
+    int count() {
+        return count;
     }
 
     /// Why the pipe is of no more use; `null` while it works.
@@ -82,13 +89,13 @@ final class CallsInFlight {
 
     /// Ends the calls whose responses have come, and returns whether anything has. It does nothing while another thread has the turn.
     boolean tryReceive() {
-        return turns.compareAndSet(0, 1) && receiveInTurn();
+        return turns.compareAndSet(0, 1) && NoInline.test(CallsInFlight::receiveInTurn, this);
     }
 
     /// As [#tryReceive], but it waits for the turn.
     boolean receive() {
         awaitTurn();
-        return receiveInTurn();
+        return NoInline.test(CallsInFlight::receiveInTurn, this);
     }
 
     /// Has the node send something.
@@ -109,7 +116,7 @@ final class CallsInFlight {
         try {
             hasReceived = failure == null && pipe.receive(receiver);
             // A queue pair has credits to return.
-            boolean _ = hasReceived && pipe.send(outbox);
+            boolean _ = hasReceived && pipe.isQueuePair() && pipe.send(outbox);
         } catch (IOException | MalformedMessageException | RuntimeException | Error e) {
             fail(e);
         }
@@ -125,7 +132,7 @@ final class CallsInFlight {
         for (int seen = served; seen == 0 || !turns.compareAndSet(seen, 0);) {
             seen = turns.get();
             try {
-                hasSent |= failure == null && sendQueued();
+                hasSent |= failure == null && NoInline.test(CallsInFlight::sendQueued, this);
             } catch (IOException | RuntimeException | Error e) {
                 fail(e);
             }
@@ -142,7 +149,7 @@ final class CallsInFlight {
             if (call.markSent()) {
                 add(call);
             } else {
-                open.decrementAndGet();
+                onEnded.run();
             }
             queued.remove();
         }
@@ -163,7 +170,9 @@ final class CallsInFlight {
         calls[call.id] = call;
         leaders += call.mayLead() ? 1 : 0;
         count++;
-        hasCalls = true;
+        if (!hasCalls) {
+            hasCalls = true;
+        }
         outbox.put(call, new Request(call.id, call.provider, call.allocation, call.isUpdate, call.payload.length), call.payload);
     }
 
@@ -187,10 +196,11 @@ final class CallsInFlight {
         return id >= 0 && id < calls.length ? calls[(int) id] : null;
     }
 
-    private void take(CallFrame frame) throws MalformedMessageException {
+    /// Returns whether the frame belongs to a call.
+    private boolean take(CallFrame frame) throws MalformedMessageException {
         ClientCall call = find(frame.call());
         if (frame instanceof Ping) {
-            return;
+            return false;
         }
         if (call == null) {
             throw new MalformedMessageException("the node responded to call " + frame.call() + ", which is not in flight");
@@ -211,6 +221,7 @@ final class CallsInFlight {
         if (response != null && response.isComplete()) {
             remove(call).succeed(response.payload());
         }
+        return true;
     }
 
     private ClientCall remove(ClientCall call) {
@@ -219,7 +230,7 @@ final class CallsInFlight {
         freeIds.push(call.id);
         outbox.remove(call);
         leaders -= call.mayLead() ? 1 : 0;
-        open.decrementAndGet();
+        onEnded.run();
         if (--count == 0) {
             hasCalls = false;
         }

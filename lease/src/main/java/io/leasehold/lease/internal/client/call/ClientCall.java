@@ -9,7 +9,7 @@ import io.leasehold.lease.internal.call.Outbox;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.time.SystemClock;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /// Holds one call at the client. Its response, its timeout and its cancellation race to end it, and the first one wins. Thread-safe.
@@ -17,6 +17,10 @@ abstract class ClientCall extends Outbox.Transfer {
 
     /// One atomic step leaves QUEUED, so a call that was reported as not sent is never sent afterwards.
     private enum Phase { QUEUED, SENT, ENDED }
+
+    /// The leader touches each call, and a further object would be a further miss of its cache.
+    private static final AtomicReferenceFieldUpdater<ClientCall, Phase> PHASE =
+            AtomicReferenceFieldUpdater.newUpdater(ClientCall.class, Phase.class, "phase");
 
     final String provider;
     final long allocation;
@@ -30,7 +34,7 @@ abstract class ClientCall extends Outbox.Transfer {
     @Nullable Assembly response;
 
     private final SessionState state;
-    private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.QUEUED);
+    private volatile Phase phase = Phase.QUEUED;
 
     ClientCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state) {
         this.provider = provider;
@@ -63,22 +67,22 @@ abstract class ClientCall extends Outbox.Transfer {
 
     /// Returns false if the call has ended and must not be sent.
     final boolean markSent() {
-        return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
+        return PHASE.compareAndSet(this, Phase.QUEUED, Phase.SENT);
     }
 
     /// Ends the call because its owner has completed the future. Returns whether the node has to be told.
     final boolean abandon() {
-        return phase.getAndSet(Phase.ENDED) == Phase.SENT;
+        return PHASE.getAndSet(this, Phase.ENDED) == Phase.SENT;
     }
 
     final void succeed(byte[] result) {
-        if (phase.getAndSet(Phase.ENDED) != Phase.ENDED) {
+        if (PHASE.getAndSet(this, Phase.ENDED) != Phase.ENDED) {
             complete(result, null);
         }
     }
 
     final void refuse(Failed failure) {
-        if (phase.getAndSet(Phase.ENDED) != Phase.ENDED) {
+        if (PHASE.getAndSet(this, Phase.ENDED) != Phase.ENDED) {
             complete(null, state.exception(operation(), failure, elapsedNanos()));
         }
     }
@@ -101,7 +105,7 @@ abstract class ClientCall extends Outbox.Transfer {
     }
 
     private boolean lose(LeaseException withoutEffect, String why, @Nullable Throwable cause) {
-        Phase before = phase.getAndSet(Phase.ENDED);
+        Phase before = PHASE.getAndSet(this, Phase.ENDED);
         if (before != Phase.ENDED) {
             complete(null, before == Phase.SENT && isUpdate
                     ? OutcomeUnknownException.of(prefix() + why + "; it may have taken effect or yet do so: check before retrying", cause)

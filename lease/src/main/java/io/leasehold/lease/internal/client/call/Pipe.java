@@ -20,8 +20,8 @@ interface Pipe {
     /// Whether each poll is a system call.
     boolean isSocket();
 
-    /// Whether the device reports a silent peer by itself.
-    boolean hasOwnTimeout();
+    /// Whether it has credits to return, and a device that reports a silent peer.
+    boolean isQueuePair();
 
     /// Throws if the peer has gone, where [#receive] would not tell.
     void checkPeer() throws IOException;

@@ -40,7 +40,7 @@ final class QueuePairPipe implements Pipe {
     }
 
     @Override
-    public boolean hasOwnTimeout() {
+    public boolean isQueuePair() {
         return true;
     }
 

@@ -71,7 +71,7 @@ final class StreamPipe implements Pipe {
     }
 
     @Override
-    public boolean hasOwnTimeout() {
+    public boolean isQueuePair() {
         return false;
     }
 

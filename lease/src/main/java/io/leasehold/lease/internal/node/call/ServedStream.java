@@ -77,13 +77,17 @@ final class ServedStream implements ServedConnection {
                 task.run();
             }
         }
-        boolean hasWritten = write();
+        boolean hasWritten = hasOutput() && write();
         if (!mayRead() || (!hasFrame && !NoInline.test(FrameStream::read, frames))) {
             return hasWritten;
         }
         serveFrames();
         write();
         return true;
+    }
+
+    private boolean hasOutput() {
+        return frames.isWriting() || !dispatcher.outbox().isEmpty();
     }
 
     private boolean mayRead() {
@@ -167,7 +171,7 @@ final class ServedStream implements ServedConnection {
 
     /// Has the selector watch the stream, unless there is something to do now.
     boolean trySleep(SelectionKey watched) {
-        boolean writes = frames.isWriting() || !dispatcher.outbox().isEmpty();
+        boolean writes = hasOutput();
         int operations = 0;
         if (writes || mayRead()) {
             operations = hasFrame && mayRead() ? 0 : stream.prepareWait(mayRead(), writes);
