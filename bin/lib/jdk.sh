@@ -65,7 +65,3 @@ node_memory_options() {
 # The JVM options of a node. With less inlining the optimising compiler needs far less time, which it takes from a new node's clients.
 # shellcheck disable=SC2034
 node_java_options="-XX:FreqInlineSize=60 -XX:InlineSmallCode=500"
-# A replicated write passes many threads, and each finds the processor's page translations gone. Huge pages make those fewer.
-if [[ -r /sys/kernel/mm/transparent_hugepage/enabled && "$(</sys/kernel/mm/transparent_hugepage/enabled)" != *'[never]'* ]]; then
-  node_java_options+=" -XX:+UseTransparentHugePages"
-fi
