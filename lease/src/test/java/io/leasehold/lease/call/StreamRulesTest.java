@@ -21,6 +21,7 @@ import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -115,6 +116,7 @@ final class StreamRulesTest {
         try (RawClient raw = RawClient.start(fixture.node.address(), Link.TCP, 1); RdmaDevice device = RdmaDevice.open(TCP);
                 ByteStream stream = ((SoftwareDevice) device).connectStream(fixture.node.address(),
                         new ConnectionHello(ConnectionHello.Role.STREAM, 0, raw.id).encode(), LONG)) {
+            assertThat(((SocketChannel) stream.channel()).socket().getKeepAlive()).as("probes while it is idle").isTrue();
             assertThat(stream.write(ByteBuffer.allocate(32))).isEqualTo(32);
             Await.until(LONG, "the node has closed the stream", () -> {
                 try {

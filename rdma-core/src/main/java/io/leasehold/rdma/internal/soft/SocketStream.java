@@ -4,13 +4,18 @@ import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import jdk.net.ExtendedSocketOptions;
 
 /// A stream over a TCP connection, with or without TLS.
 final class SocketStream implements ByteStream {
+    /// Nothing else travels on an idle stream, and a firewall that forgets it would stall the next call.
+    private static final int KEEP_ALIVE_SECONDS = 30;
+
     private final SocketChannel socket;
     private final Mischief mischief;
 
@@ -18,6 +23,10 @@ final class SocketStream implements ByteStream {
         this.socket = socket;
         this.mischief = mischief;
         socket.configureBlocking(false);
+        SocketChannel plain = TlsChannel.plainOf(socket).setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+        if (plain.supportedOptions().contains(ExtendedSocketOptions.TCP_KEEPIDLE)) {
+            plain.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+        }
     }
 
     @Override
