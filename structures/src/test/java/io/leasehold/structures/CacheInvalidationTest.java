@@ -11,13 +11,16 @@ import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -104,6 +107,53 @@ final class CacheInvalidationTest {
     private static Long staleAfter(Way way, RemoteCache<Integer, Long> cache) {
         way.change(cache, 1, 2L);
         return 1L;
+    }
+
+    @Test
+    void computeIfAbsent_storesNoValueFromBeforeARemoval_howeverManyLoadsItHasWaitedFor() throws Exception {
+        cluster.start(0);
+        RemoteCache<Integer, Long> cache = versions(cluster.client(0)).open();
+        AtomicLong version = new AtomicLong();
+        FutureTask<Long> computed = new FutureTask<>(() -> cache.asMap().computeIfAbsent(1, _ -> {
+            long read = version.getAndIncrement();
+            if (read == 0) {
+                cache.remove(1);
+            }
+            return Math.min(read, 1);
+        }));
+        Thread waiter = Thread.ofPlatform().unstarted(computed);
+        Runnable cancel = () -> { };
+        for (int round = 0; round < 8; round++) {
+            cache.remove(1);
+            Runnable next = beginLoad(cache);
+            cancel.run();
+            cancel = next;
+            if (round == 0) {
+                waiter.start();
+            }
+            Await.until(LONG, "the call waits for the load", () -> computed.isDone()
+                    || Arrays.stream(waiter.getStackTrace()).anyMatch(frame -> frame.getClassName().endsWith(".Flight")));
+        }
+        cancel.run();
+        assertThat(computed.get()).isEqualTo(1);
+        // If the call has won a claim early, a later round has removed its value.
+        assertThat(cache.get(1)).isIn(null, 1L);
+    }
+
+    /// Returns once the load has the claim on key 1. The result cancels the load, which leaves its waiters without an outcome.
+    private static Runnable beginLoad(RemoteCache<Integer, Long> cache) {
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        CompletableFuture<Long> load = CompletableFuture.supplyAsync(() -> cache.get(1, _ -> {
+            begun.complete(null);
+            end.join();
+            throw new IllegalStateException(new InterruptedException());
+        }), Thread.ofPlatform()::start);
+        CompletableFuture.anyOf(begun, load).join();
+        return () -> {
+            end.complete(null);
+            load.exceptionally(_ -> 0L).join();
+        };
     }
 
     /// @param floors for each key, the version below which the handle must return none

@@ -46,6 +46,7 @@ final class Load<K, V> {
     private final Codec<V> values;
     private final long arrival;
     private RetryDeadline deadline;
+    private int foreignClaimsMax = FOREIGN_CLAIMS_MAX;
 
     /// A key, and how far the call has got with it.
     private final class Wanted {
@@ -93,6 +94,12 @@ final class Load<K, V> {
         values = calls.store().codecs().values();
         arrival = flights.lastSequence();
         deadline = newDeadline();
+    }
+
+    /// Makes the call wait for a claim until its timeout. A loader that stores its own value needs one to notice the writes in between.
+    Load<K, V> awaitingClaims() {
+        foreignClaimsMax = Integer.MAX_VALUE;
+        return this;
     }
 
     private RetryDeadline newDeadline() {
@@ -165,7 +172,7 @@ final class Load<K, V> {
             takeStored(wanted, MemorySegment.ofArray(reply.value()));
         } else if (reply.number() == 0) {
             wanted.fallback = "the node has no room for another claim";
-        } else if (!wanted.isGranted && reply.number() != wanted.token && ++wanted.foreignClaims > FOREIGN_CLAIMS_MAX) {
+        } else if (!wanted.isGranted && reply.number() != wanted.token && ++wanted.foreignClaims > foreignClaimsMax) {
             wanted.fallback = "the loads of other callers keep ending without a value";
         }
         wanted.token = reply.number();

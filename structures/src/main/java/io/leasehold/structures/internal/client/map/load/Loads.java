@@ -135,7 +135,7 @@ public final class Loads<K, V> {
                 return null;
             };
             V value = calls.store().get(key);
-            value = value != null ? value : loadOfOne(true, inserting).run(List.of(key)).getFirst();
+            value = value != null ? value : loadOfOne(true, inserting).awaitingClaims().run(List.of(key)).getFirst();
             if (value != null || !own.isEmpty()) {
                 return value != null ? value : own.getFirst();
             }
