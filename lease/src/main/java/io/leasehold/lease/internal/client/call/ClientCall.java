@@ -34,6 +34,7 @@ abstract class ClientCall extends Outbox.Transfer {
     @Nullable Assembly response;
 
     private final SessionState state;
+    @SuppressWarnings("UnusedVariable") // PHASE reads it.
     private volatile Phase phase = Phase.QUEUED;
 
     ClientCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state) {
