@@ -90,6 +90,30 @@ final class ClusterIdentityTest {
         assertThat(Map.copyOf(map(other.client(0, 1, 2)))).isEqualTo(entries("other"));
     }
 
+    /// A founding passes both states: all nodes have the roster and none the id, and then only the first has the id.
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStrangerWhoseClusterIsHalfFoundedWinsNoClient(boolean hasId) {
+        own.start(0, 1, 2);
+        map(own.client(0, 1, 2)).putAll(entries("own"));
+        own.stop(0);
+        other.ports.put(0, own.ports.get(0));
+        if (hasId) {
+            found(other, "other", 0, 1, 2, 3);
+            Stream.of(1, 2, 3).forEach(other::stop);
+            other.start(1, 2, 3);
+        } else {
+            other.start(0, 1, 2, 3, 4);
+            other.stop(4);
+            other.client(0, 1, 2, 3, 4).session().roster().admitAll(false, _ -> { });
+        }
+
+        Leasehold client = own.client(0, 1, 2);
+        assertThat(reaches(client, 0)).isFalse();
+        assertThat(client.session().roster().cluster()).isZero();
+        assertThat(client.session().nodes()).containsExactly(0, 1, 2);
+    }
+
     @Test
     void aListThatMixesTwoClustersIsNamedAsSuch_andChangesNothing() {
         found(own, "own", 0, 1);

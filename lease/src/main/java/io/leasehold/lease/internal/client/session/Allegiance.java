@@ -132,6 +132,9 @@ public final class Allegiance {
             if (standing.cluster() == 0 && node.standing().cluster() != 0) {
                 return learnFrom(node);
             }
+            if (standing.cluster() == 0 && isRefuted(node.address(), standing, roster)) {
+                return Verdict.refusing(report(node.address(), "the node at " + node.address() + " belongs to another cluster"));
+            }
             merge(standing.cluster(), roster, standing.digest());
         }
         // The node changes its listing before anybody else does, so only a second look tells that it has missed a change.
@@ -140,6 +143,14 @@ public final class Allegiance {
             return Verdict.refusing(report(node.address(), "another node has replaced node " + standing.node() + " at " + node.address()));
         }
         return new Verdict(Optional.empty(), standing.cluster() == id && (standing.digest() != 0 || !members.hasRoster()));
+    }
+
+    /// A cluster has its roster before its id, so only the other listed nodes can tell that it is a stranger's.
+    private boolean isRefuted(EndpointAddress address, Standing standing, List<Listing> roster) {
+        List<EndpointAddress> voters = members.likelySeeds(Election.VOTERS_MAX);
+        return voters.size() > 1 && !standing.isDurable() && roster.stream()
+                .anyMatch(listing -> !listing.hasLeft() && !members.seedAddresses().contains(members.parse(listing.address())))
+                && new Election(enquirer, voters, Map.of(address, standing), Election.untilMostOf(voters.size() - 1)).refutes(roster, name);
     }
 
     private synchronized void merge(long cluster, List<Listing> roster, long itsDigest) {

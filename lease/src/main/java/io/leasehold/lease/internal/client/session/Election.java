@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// What the nodes at some addresses state about their clusters, and which cluster most of them belong to.
@@ -105,22 +106,33 @@ final class Election {
                 && (standing.cluster() == id || standing.cluster() == 0)).count() - opponents(id, name).size();
     }
 
-    /// The nodes without an id whose numbers belong to other running nodes of the cluster `id`.
+    /// Whether the roster of a node without an id gives the numbers of half the voters to other running nodes.
+    boolean refutes(List<Listing> roster, String name) {
+        return 2 * opponents(0, name, () -> roster, 0).size() >= votes.size();
+    }
+
     private Set<Standing> opponents(long id, String name) {
-        List<Standing> blank = votes.values().stream()
-                .filter(standing -> standing.cluster() == 0 && !standing.isDurable() && standing.mayBeNamed(name)).toList();
         Map.Entry<EndpointAddress, Standing> member = votes.entrySet().stream().filter(vote -> vote.getValue().cluster() == id).findFirst()
                 .orElseThrow();
-        List<Listing> roster = blank.isEmpty() ? List.of()
-                : enquirer.ask(member.getKey(), node -> Optional.of(node.roster())).orElse(List.of());
-        return Canvass.of(blank, standing -> Optional.of(standing).filter(one -> one.node() < member.getValue().durableBelow()
+        return opponents(id, name, () -> enquirer.ask(member.getKey(), node -> Optional.of(node.roster())).orElse(List.of()),
+                member.getValue().durableBelow());
+    }
+
+    /// The nodes without an id whose numbers belong to other running nodes of the cluster `id`.
+    private Set<Standing> opponents(long id, String name, Supplier<List<Listing>> itsRoster, int durableBelow) {
+        List<Standing> blank = votes.values().stream()
+                .filter(standing -> standing.cluster() == 0 && !standing.isDurable() && standing.mayBeNamed(name)).toList();
+        List<Listing> roster = blank.isEmpty() ? List.of() : itsRoster.get();
+        return Canvass.of(blank, standing -> Optional.of(standing).filter(one -> one.node() < durableBelow
                 || roster.stream().anyMatch(listing -> listing.node() == one.node() && isMember(listing, id, one.epoch()))),
                 _ -> false, Duration.ZERO).keySet();
     }
 
+    /// A member has no id while its cluster is being founded, and after a restart.
     private boolean isMember(Listing listing, long id, long otherEpoch) {
         return !listing.hasLeft() && ask(EndpointAddress.parse(listing.address(), enquirer.options().device().provider()))
-                .flatMap(vote -> vote).filter(found -> found.cluster() == id && found.epoch() != otherEpoch).isPresent();
+                .flatMap(vote -> vote).filter(found -> found.epoch() != otherEpoch
+                        && (found.cluster() == id || (found.cluster() == 0 && found.node() == listing.node()))).isPresent();
     }
 
     /// Says which address belongs to which cluster.
