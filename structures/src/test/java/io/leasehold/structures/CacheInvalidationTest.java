@@ -140,6 +140,27 @@ final class CacheInvalidationTest {
         assertThat(cache.get(1)).isIn(null, 1L);
     }
 
+    @Test
+    void computeIfAbsent_storesNoValueFromBeforeARemoval_whenTheNodeHasNoRoomForItsClaim() throws Exception {
+        cluster.start(0);
+        RemoteCache<Integer, Long> cache = versions(cluster.client(0)).open();
+        AtomicLong version = new AtomicLong();
+        FutureTask<Long> computed = new FutureTask<>(() -> cache.asMap().computeIfAbsent(-1, _ -> {
+            if (version.get() == 0) {
+                cache.remove(-1);
+            }
+            return version.getAndIncrement();
+        }));
+        assertThat(cache.getAll(IntStream.range(0, 1 << 17).boxed().toList(), _ -> {
+            Thread waiter = Thread.ofPlatform().start(computed);
+            Await.until(LONG, "the call waits for room", () -> computed.isDone()
+                    || Arrays.stream(waiter.getStackTrace()).anyMatch(frame -> frame.getMethodName().equals("backOff")));
+            return Map.of();
+        })).isEmpty();
+        assertThat(computed.get()).isEqualTo(1);
+        assertThat(cache.get(-1)).isEqualTo(1);
+    }
+
     /// Returns once the load has the claim on key 1. The result cancels the load, which leaves its waiters without an outcome.
     private static Runnable beginLoad(RemoteCache<Integer, Long> cache) {
         CompletableFuture<Void> begun = new CompletableFuture<>();

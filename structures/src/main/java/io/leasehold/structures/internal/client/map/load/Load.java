@@ -46,7 +46,7 @@ final class Load<K, V> {
     private final Codec<V> values;
     private final long arrival;
     private RetryDeadline deadline;
-    private int foreignClaimsMax = FOREIGN_CLAIMS_MAX;
+    private boolean awaitsClaims;
 
     /// A key, and how far the call has got with it.
     private final class Wanted {
@@ -98,7 +98,7 @@ final class Load<K, V> {
 
     /// Makes the call wait for a claim until its timeout. A loader that stores its own value needs one to notice the writes in between.
     Load<K, V> awaitingClaims() {
-        foreignClaimsMax = Integer.MAX_VALUE;
+        awaitsClaims = true;
         return this;
     }
 
@@ -170,9 +170,9 @@ final class Load<K, V> {
             wanted.finish(null);
         } else if (reply.outcome() == ManagedProtocol.PRESENT) {
             takeStored(wanted, MemorySegment.ofArray(reply.value()));
-        } else if (reply.number() == 0) {
+        } else if (!awaitsClaims && reply.number() == 0) {
             wanted.fallback = "the node has no room for another claim";
-        } else if (!wanted.isGranted && reply.number() != wanted.token && ++wanted.foreignClaims > foreignClaimsMax) {
+        } else if (!awaitsClaims && !wanted.isGranted && reply.number() != wanted.token && ++wanted.foreignClaims > FOREIGN_CLAIMS_MAX) {
             wanted.fallback = "the loads of other callers keep ending without a value";
         }
         wanted.token = reply.number();
@@ -277,7 +277,7 @@ final class Load<K, V> {
                 if (flight != null && outcome != null && outcome.isShared()) {
                     share(wanted, outcome, flight.token != 0 || flight.sequence > arrival);
                 }
-                polls |= flight == null && wanted.token != 0;
+                polls |= flight == null && (wanted.token != 0 || awaitsClaims);
             }
             if (polls && Thread.interrupted()) {
                 throw new InterruptedException();
@@ -315,7 +315,8 @@ final class Load<K, V> {
     private void stopWaiting(List<Wanted> open) {
         for (Wanted wanted : open) {
             if (!wanted.isDone && isStrict) {
-                throw deadline.conflict("another caller is still loading the key", null);
+                throw deadline.conflict(wanted.token == 0 && wanted.fallback == null ? "the node has no room for another load"
+                        : "another caller is still loading the key", null);
             }
             wanted.isAlone = wanted.fallback != null;
             wanted.fallback = "another caller's loader takes longer than the timeout";
