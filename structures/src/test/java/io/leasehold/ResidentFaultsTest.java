@@ -3,6 +3,7 @@ package io.leasehold;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
 
+import io.leasehold.structures.CalledReadsTest;
 import io.leasehold.structures.ForgedPointersTest;
 import io.leasehold.structures.ResidentEngineTest;
 import io.leasehold.testkit.simulation.FaultyPackage;
@@ -44,5 +45,11 @@ final class ResidentFaultsTest {
     void aBlockThatIsReusedUnderALeaseIsNoticed() {
         assertDetects(PlantedFault.in(NODE + "memory.ResidentBlocks.source", "isLeased", SKIPPED), ResidentEngineTest.class,
                 "aBlockIsReusedAtOnceOnlyWithoutALease", "under a lease");
+    }
+
+    @Test
+    void aReaderThatOverlooksAReusedBlockIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "memory.LockFreeMemory.read", "hasKeptBlock", SKIPPED_AS_TRUE), CalledReadsTest.class,
+                "aReadNeverSeesABlockThatAWriteHasReused", "was read as");
     }
 }

@@ -3,7 +3,7 @@ package io.leasehold.lease.internal.resident;
 import io.leasehold.lease.internal.ledger.Payer;
 import java.nio.ByteBuffer;
 
-/// The engine of one heap. The node lets one thread at a time use it and its clients.
+/// The engine of one heap. The node lets one thread at a time use it and its clients, except for [Client#tryRead].
 public interface Resident {
     /// Makes the state of one session, on the control thread.
     ///
@@ -27,6 +27,10 @@ public interface Resident {
         /// @param request has an array, and is valid only during the call
         /// @param mayWrite whether the caller has the right to change the heap
         void serve(ByteBuffer request, boolean mayWrite, GrowingBuffer response);
+
+        /// As [#serve] for a query, on any thread and without the engine's locks. It returns false if the request needs those, and may have
+        /// moved the positions of both buffers then.
+        boolean tryRead(ByteBuffer request, GrowingBuffer response);
 
         /// Whether the node may close it.
         boolean isIdle();

@@ -85,6 +85,12 @@ public interface ResidentMemory {
     /// @throws Declined if the caller is no longer admitted
     void pause();
 
+    /// Whether this request has had to wait for another.
+    boolean hasWaited();
+
+    /// Makes a view for queries that do not wait for each other.
+    ReaderMemory newReader();
+
     /// Notes that a failure may have left a block allocated, so that the heap needs a sweep.
     void noteLeak();
 }

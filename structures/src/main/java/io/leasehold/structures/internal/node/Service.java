@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.node;
 
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ReaderMemory;
 import java.nio.ByteBuffer;
 
 /// Runs the operations of all clients of one structure inside the node, as its resident engine. One thread at a time uses it.
@@ -12,6 +13,16 @@ public interface Service {
     /// @throws io.leasehold.lease.internal.resident.Declined only if nothing has changed
     /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
     void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
+
+    /// Whether its queries need and change no state on the Java heap, so that they can run side by side.
+    default boolean hasReaders() {
+        return false;
+    }
+
+    /// Returns a service for the queries of another thread, if it [has such][#hasReaders()].
+    default Service newReader(ReaderMemory memory) {
+        throw new UnsupportedOperationException();
+    }
 
     /// Whether it has state on the Java heap, which the node then keeps for as long as the structure lives.
     default boolean isStateful() {

@@ -36,6 +36,14 @@ final class EnginePermit implements EngineHeapLock.Guest {
 
     /// Returns false if the permit has ended, and the engine has not seen the request.
     boolean serve(ByteBuffer request, boolean isUpdate, GrowingBuffer response) {
+        int requestAt = request.position();
+        int responseAt = response.bytes().position();
+        // The permit may end while the engine reads.
+        if (isAdmitted && client.tryRead(request, response) && isAdmitted) {
+            return true;
+        }
+        request.position(requestAt);
+        response.bytes().position(responseAt);
         boolean isIdle;
         residence.enter(this);
         try {

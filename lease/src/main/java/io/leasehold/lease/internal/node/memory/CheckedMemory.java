@@ -5,13 +5,14 @@ import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.resident.Chores;
 import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ReaderMemory;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 import java.util.function.LongSupplier;
 
 /// Confines a resident engine to its heap. Only the thread that has entered the [EngineHeapLock] uses it.
-public final class CheckedMemory implements ResidentMemory {
+public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemory {
     private final NodeHeap heap;
     private final Allocation root;
     private final EngineHeapLock residence;
@@ -34,6 +35,36 @@ public final class CheckedMemory implements ResidentMemory {
         this.atomics = atomics;
         this.chores = chores;
         this.clock = clock;
+    }
+
+    CheckedMemory(CheckedMemory original) {
+        heap = original.heap;
+        root = original.root;
+        residence = original.residence;
+        memory = original.memory;
+        firstAddress = original.firstAddress;
+        atomics = original.atomics;
+        chores = original.chores;
+        clock = original.clock;
+    }
+
+    @Override
+    public boolean hasWaited() {
+        return residence.hasWaited();
+    }
+
+    @Override
+    public ReaderMemory newReader() {
+        requireLocks();
+        return new LockFreeMemory(this, residence.reuses());
+    }
+
+    /// Comes before each change.
+    void requireLocks() {
+    }
+
+    final long offsetOf(long address) {
+        return address - firstAddress;
     }
 
     /// The offset of a range that lies in the heap. Every access gets its offset here.
@@ -113,27 +144,32 @@ public final class CheckedMemory implements ResidentMemory {
 
     @Override
     public void setWord(long address, long word) {
+        requireLocks();
         VarHandle.releaseFence();
         memory.setWord(checked(address, Long.BYTES), word);
     }
 
     @Override
     public void write(long address, long[] from, int count) {
+        requireLocks();
         memory.write(checked(address, (long) count * Long.BYTES), from, count);
     }
 
     @Override
     public void write(long address, byte[] from, int length) {
+        requireLocks();
         memory.write(checked(address, length), from, length);
     }
 
     @Override
     public boolean compareAndSet(long address, long expected, long desired) {
+        requireLocks();
         return atomics.compareAndSet(checked(address, Long.BYTES), expected, desired);
     }
 
     @Override
     public void add(long address, long addend) {
+        requireLocks();
         atomics.add(checked(address, Long.BYTES), addend);
     }
 
@@ -160,11 +196,13 @@ public final class CheckedMemory implements ResidentMemory {
 
     @Override
     public boolean tryReserve(HeapKind kind, int lengthBytes) {
+        requireLocks();
         return residence.tryReserve(kind, lengthBytes);
     }
 
     @Override
     public long allocate(HeapKind kind, int lengthBytes) {
+        requireLocks();
         long offset = residence.allocate(kind, NodeMemory.roundUp(lengthBytes));
         if (offset < 0) {
             throw new Declined("the engine has no memory at hand");
@@ -174,6 +212,7 @@ public final class CheckedMemory implements ResidentMemory {
 
     @Override
     public void retire(long address, int lengthBytes) {
+        requireLocks();
         long offset = address - firstAddress;
         if (offset > 0 && offset % NodeMemory.GRANULE_BYTES == 0 && lengthBytes > 0) {
             residence.retire(offset, NodeMemory.roundUp(lengthBytes));

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The root and the chunks that a heap has at one time, for lookups that allocate nothing. Not thread-safe.
+/// The root and the chunks that a heap has at one time, for lookups that allocate nothing. Thread-safe, since each hint is checked.
 final class ChunkTable {
     private static final int HINT_SHIFT = 20;
     private static final int HINTS = 1024;

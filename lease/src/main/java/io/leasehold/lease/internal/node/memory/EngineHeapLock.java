@@ -19,12 +19,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The engine holds the *gate* while it has pointers into the heap. The control thread passes the gate before it reuses a range, grants a
 /// conflicting lease or ends a session, so the engine needs no lease. The engine never waits for the control thread while it holds the
-/// gate, and a second lock keeps other requests out meanwhile.
+/// gate, and a second lock keeps other requests out meanwhile. A [LockFreeMemory] takes neither, and finds out afterwards whether it has
+/// needed them.
 public final class EngineHeapLock {
     /// The calls of other clients wait meanwhile, whereas a declined one can wait on its own.
     private static final Duration SUPPLY_WAIT = Duration.ofMillis(250);
     private static final long EXTENT_BYTES_MAX = 1 << 20;
     private static final int EXTENT_PART = 256;
+    /// Most requests end sooner than a thread parks and wakes.
+    private static final int SPINS_MAX = 256;
 
     /// The caller of a request.
     public interface Guest {
@@ -43,7 +46,10 @@ public final class EngineHeapLock {
     private final Runnable collect = this::collect;
     // The gate guards the rest.
     private final ResidentBlocks blocks;
-    private ChunkTable chunks;
+    private volatile ChunkTable chunks;
+    /// `null` until there is a reader without the locks.
+    private @Nullable Reuses reuses;
+    private boolean hasWaited;
     private @Nullable Guest guest;
     private boolean isCollecting;
 
@@ -57,9 +63,35 @@ public final class EngineHeapLock {
 
     /// Begins a request; [#leave()] must follow.
     public void enter(Guest caller) {
-        serving.lock();
+        boolean waits = !serving.tryLock();
+        if (waits) {
+            awaitTurn();
+        }
         gate.lock();
         guest = caller;
+        hasWaited = waits;
+    }
+
+    private void awaitTurn() {
+        for (int spins = 0; spins < SPINS_MAX; spins++) {
+            Thread.onSpinWait();
+            if (!serving.isLocked() && serving.tryLock()) {
+                return;
+            }
+        }
+        serving.lock();
+    }
+
+    boolean hasWaited() {
+        return hasWaited;
+    }
+
+    /// Keeps track of reused memory from now on.
+    Reuses reuses() {
+        if (reuses == null) {
+            reuses = new Reuses();
+        }
+        return reuses;
     }
 
     /// Whether a request waits for its turn.
@@ -93,6 +125,9 @@ public final class EngineHeapLock {
     void retire(long offset, long bytes) {
         Allocation chunk = chunks.find(offset, bytes);
         if (chunk != null) {
+            if (reuses != null) {
+                reuses.noteBlock(offset);
+            }
             blocks.retire(chunk, offset, bytes);
         }
     }
@@ -157,8 +192,15 @@ public final class EngineHeapLock {
         try {
             action.run();
         } finally {
-            gate.unlock();
+            leaveGate();
         }
+    }
+
+    private void leaveGate() {
+        if (reuses != null) {
+            reuses.notePass();
+        }
+        gate.unlock();
     }
 
     /// Waits until the engine has dropped the pointers that it has now.
@@ -190,7 +232,7 @@ public final class EngineHeapLock {
             isCollecting = false;
             return all ? blocks.takeAll() : blocks.takeRetired();
         } finally {
-            gate.unlock();
+            leaveGate();
         }
     }
 

@@ -83,6 +83,18 @@ public final class ResidentMap {
         pair = new BucketPair(root.shape());
     }
 
+    /// Opens the map of `original` in another view of its memory.
+    public ResidentMap(ResidentMap original, ResidentMemory memory) {
+        this.memory = memory;
+        root = original.root;
+        hasRivals = original.hasRivals;
+        readBytesMax = original.readBytesMax;
+        firstWord = original.firstWord;
+        hasher = original.hasher;
+        directory = new ResidentDirectory(memory, root);
+        pair = new BucketPair(root.shape());
+    }
+
     /// Notes a key that will be looked up soon after the next [#prefetch()].
     public void expect(byte[] bytes, int at, int length) {
         if (prefetcher == null) {

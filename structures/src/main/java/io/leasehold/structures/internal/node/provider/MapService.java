@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.node.provider;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.NoInline;
+import io.leasehold.lease.internal.resident.ReaderMemory;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
@@ -65,6 +66,17 @@ public final class MapService implements Service {
         this.memory = memory;
         this.map = map;
         this.managed = managed;
+    }
+
+    /// A managed map counts its reads, and evicts by them.
+    @Override
+    public boolean hasReaders() {
+        return managed == null;
+    }
+
+    @Override
+    public Service newReader(ReaderMemory view) {
+        return new MapService(view, new ResidentMap(map, view), null);
     }
 
     @Override

@@ -1,16 +1,16 @@
 package io.leasehold.structures.internal.node.provider;
 
+import com.google.common.collect.ObjectArrays;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the handles that one session has opened on one structure. One thread at a time uses it.
+/// Serves the handles that one session has opened on one structure. One thread at a time uses it, except for [#tryRead].
 final class ServedClient implements Resident.Client {
     /// Further handles work one-sidedly.
     private static final int HANDLES_MAX = 64;
@@ -18,7 +18,7 @@ final class ServedClient implements Resident.Client {
     private final ServedStructure structure;
     private final AtomicLong numbers;
     private final Payer caller;
-    private final List<Lanes> handles = new ArrayList<>();
+    private volatile Lanes[] handles = {};
 
     ServedClient(ServedStructure structure, AtomicLong numbers, Payer caller) {
         this.structure = structure;
@@ -46,27 +46,36 @@ final class ServedClient implements Resident.Client {
         } else if (type == StructureCalls.UPDATE) {
             handle.once(request, mayWrite, structure, response);
         } else if (type == StructureCalls.QUERY) {
-            structure.serve(request, false, caller, response);
+            structure.query(request, caller, response);
         } else {
             handle.close();
-            handles.remove(handle);
+            handles = Arrays.stream(handles).filter(other -> !other.equals(handle)).toArray(Lanes[]::new);
             response.room(1).put(StructureCalls.DONE);
         }
     }
 
+    @Override
+    public boolean tryRead(ByteBuffer request, GrowingBuffer response) {
+        int length = request.remaining();
+        return structure.readers.isInUse() && length >= StructureCalls.headerBytes(false) && length <= StructureCalls.REQUEST_BYTES_MAX
+                && request.get() == StructureCalls.VERSION && request.get() == StructureCalls.QUERY && find(request.getLong()) != null
+                && structure.tryRead(request, caller, response);
+    }
+
     private void open(ByteBuffer description, GrowingBuffer response) {
-        if (handles.size() < HANDLES_MAX && structure.open(description)) {
-            handles.add(new Lanes(numbers.incrementAndGet(), caller, structure.name()));
-            response.room(1 + Long.BYTES).put(StructureCalls.DONE).putLong(handles.getLast().handle);
+        if (handles.length < HANDLES_MAX && structure.open(description)) {
+            Lanes opened = new Lanes(numbers.incrementAndGet(), caller, structure.name());
+            handles = ObjectArrays.concat(handles, opened);
+            response.room(1 + Long.BYTES).put(StructureCalls.DONE).putLong(opened.handle);
         } else {
             response.room(1).put(StructureCalls.DECLINED);
         }
     }
 
     private @Nullable Lanes find(long number) {
-        for (int i = 0; i < handles.size(); i++) {
-            if (handles.get(i).handle == number) {
-                return handles.get(i);
+        for (Lanes handle : handles) {
+            if (handle.handle == number) {
+                return handle;
             }
         }
         return null;
@@ -74,12 +83,12 @@ final class ServedClient implements Resident.Client {
 
     @Override
     public boolean isIdle() {
-        return handles.isEmpty();
+        return handles.length == 0;
     }
 
     @Override
     public void close() {
-        handles.forEach(Lanes::close);
-        handles.clear();
+        Arrays.stream(handles).forEach(Lanes::close);
+        handles = new Lanes[0];
     }
 }

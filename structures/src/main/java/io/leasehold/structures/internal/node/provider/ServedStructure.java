@@ -18,7 +18,8 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the structure in one heap. Its first client opens the [Service], and all others share that. One thread at a time uses it.
+/// Serves the structure in one heap. Its first client opens the [Service], and all others share that. One thread at a time uses it,
+/// except for its [Readers].
 final class ServedStructure implements Resident {
     private static final System.Logger LOG = System.getLogger(ServedStructure.class.getName());
     /// An engine keeps two buffers of up to this length.
@@ -26,6 +27,7 @@ final class ServedStructure implements Resident {
 
     private final ResidentMemory memory;
     private final BiFunction<ServedStructure, Payer, Client> clients;
+    final Readers readers;
     private final Charge buffers;
     private int longestBytes;
     private @Nullable Service service;
@@ -34,6 +36,7 @@ final class ServedStructure implements Resident {
     ServedStructure(ResidentMemory memory, BiFunction<ServedStructure, Payer, Client> clients) {
         this.memory = memory;
         this.clients = clients;
+        readers = new Readers(memory);
         buffers = memory.payer().charge(Purpose.BOOKKEEPING, "");
     }
 
@@ -54,6 +57,7 @@ final class ServedStructure implements Resident {
     @Override
     public void close() {
         buffers.close();
+        readers.close();
         if (service != null) {
             service.close();
         }
@@ -108,6 +112,17 @@ final class ServedStructure implements Resident {
                 memory.noteLeak();
             }
         }
+    }
+
+    /// As [#serve] for a query.
+    void query(ByteBuffer operations, Payer caller, GrowingBuffer response) {
+        serve(operations, false, caller, response);
+        readers.noteQuery(Objects.requireNonNull(service));
+    }
+
+    /// As [#query] without the locks, which a client needs that has yet to take its responses. See [Client#tryRead].
+    boolean tryRead(ByteBuffer operations, Payer caller, GrowingBuffer response) {
+        return (caller.bufferedBytes() == 0 || caller.mayBuffer(0)) && readers.tryRead(operations, response);
     }
 
     private void noteLength(int bytes) {
