@@ -11,6 +11,7 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.Pool;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.RetryDeadline;
@@ -18,7 +19,6 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -214,9 +214,8 @@ public final class CallLink {
         /// The node's number for the handle; 0 for none.
         final AtomicLong handle = new AtomicLong();
         final Semaphore opening = new Semaphore(1);
-        /// Its monitor also guards the count.
-        final ArrayDeque<Lane> freeLanes = new ArrayDeque<>();
-        int lanes;
+        final Pool<Lane> freeLanes = new Pool<>(StructureCalls.LANES);
+        final AtomicInteger lanes = new AtomicInteger();
         /// Threads may overwrite each other's updates, which only moves a change of path.
         int readsLeft;
         /// Whether it has not yet tried a call, for which the session may have to connect.
@@ -314,18 +313,20 @@ public final class CallLink {
         }
 
         private byte[] update(ByteBuffer request) {
-            Lane lane;
-            synchronized (freeLanes) {
-                if (freeLanes.isEmpty() && lanes == StructureCalls.LANES) {
+            Lane lane = freeLanes.take();
+            if (lane == null) {
+                int number = lanes.getAndUpdate(count -> Math.min(StructureCalls.LANES, count + 1));
+                if (number == StructureCalls.LANES) {
                     return new byte[] {StructureCalls.DECLINED};
                 }
-                lane = freeLanes.isEmpty() ? new Lane(lanes++) : freeLanes.pop();
+                lane = new Lane(number);
             }
             try {
                 return exchange(StructureCalls.arrayOf(request.put((byte) lane.number).putLong(++lane.sequence)), true);
             } finally {
-                synchronized (freeLanes) {
-                    freeLanes.push(lane);
+                while (!freeLanes.give(lane)) {
+                    // There is a place for each lane, but others have moved during the search.
+                    Thread.onSpinWait();
                 }
             }
         }

@@ -4,9 +4,11 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.memory.Memory;
+import java.lang.invoke.VarHandle;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 
 /// Keeps what a handle holds at the nodes for a while: leases, extents and its registration as a writer. Thread-safe.
 ///
@@ -14,12 +16,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// memory after the last one.
 final class HeapAttachment<E extends Engine<E>> {
     private static final System.Logger LOG = System.getLogger(HeapAttachment.class.getName());
-    private static final int RETIRED = Integer.MIN_VALUE;
 
     final Memory memory;
     final E engine;
-    /// The operations in flight, plus [#RETIRED].
-    private final AtomicInteger state = new AtomicInteger();
+    /// Threads count apart, so that they write no common word. One counter for both would let a sum miss an operation in flight.
+    private final LongAdder entered = new LongAdder();
+    private final LongAdder left = new LongAdder();
+    private volatile boolean isRetired;
+    private final AtomicBoolean isClosing = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile boolean wasUsed;
     private volatile boolean hasChores;
@@ -31,18 +35,27 @@ final class HeapAttachment<E extends Engine<E>> {
 
     /// Returns whether the operation may run; then [#leave()] must follow.
     boolean enter() {
-        for (int seen = state.get(); seen >= 0; seen = state.get()) {
-            if (state.weakCompareAndSetVolatile(seen, seen + 1)) {
-                return true;
-            }
+        if (isRetired) {
+            return false;
         }
-        return false;
+        if (countAndAsk(entered)) {
+            leave();
+            return false;
+        }
+        return true;
     }
 
     void leave() {
-        if (state.decrementAndGet() == RETIRED) {
+        if (countAndAsk(left) && mustClose()) {
             closeInBackground();
         }
+    }
+
+    /// Returns whether it is retired. If not, whoever retires it sees the count.
+    private boolean countAndAsk(LongAdder counter) {
+        counter.increment();
+        VarHandle.fullFence();
+        return isRetired;
     }
 
     HeapAttachment<E> noteUse() {
@@ -68,11 +81,11 @@ final class HeapAttachment<E extends Engine<E>> {
     }
 
     boolean isBusy() {
-        return (state.get() & ~RETIRED) != 0;
+        return left.sum() != entered.sum();
     }
 
     boolean isRetired() {
-        return state.get() < 0;
+        return isRetired;
     }
 
     /// Retires it without waiting.
@@ -91,7 +104,12 @@ final class HeapAttachment<E extends Engine<E>> {
 
     /// Returns whether the caller has to close it.
     private boolean markRetired() {
-        return state.getAndUpdate(seen -> seen | RETIRED) == 0;
+        isRetired = true;
+        return mustClose();
+    }
+
+    private boolean mustClose() {
+        return !isBusy() && isClosing.compareAndSet(false, true);
     }
 
     void awaitClosed(Duration timeout) {
