@@ -1,7 +1,6 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.data.BatchScratch;
-import io.leasehold.lease.internal.client.data.ChainWaiter;
 import io.leasehold.lease.internal.client.data.WorkChain;
 import io.leasehold.lease.internal.client.data.WorkChain.Fault;
 import io.leasehold.lease.internal.client.data.WorkChain.Kind;
@@ -130,8 +129,7 @@ public final class Batch implements AutoCloseable {
     /// @throws LeaseException the first failure, as for the operations of [Lease]
     public void execute() {
         start(Phase.POSTED);
-        submit();
-        await();
+        conclude(chain.size() == 0 || session.sidePairs().run(chain));
     }
 
     /// Posts all operations and returns at once; [#await()] has to follow. Whoever has several batches keeps the node at work with
@@ -139,12 +137,8 @@ public final class Batch implements AutoCloseable {
     public void post() {
         start(Phase.POSTED);
         chain.startNanos = SystemClock.NANOS.getAsLong();
-        submit();
-    }
-
-    private void submit() {
         if (chain.size() > 0) {
-            session.path().submit(chain);
+            session.path().submitUnawaited(chain);
         }
     }
 
@@ -155,15 +149,16 @@ public final class Batch implements AutoCloseable {
         if (phase() != Phase.POSTED) {
             throw wrongPhase();
         }
-        if (chain.size() > 0) {
-            ChainWaiter waiter = session.operations().waiter();
-            if (!chain.hasEnded() && !waiter.await(chain)) {
-                RuntimeException unanswered = session.failure().unanswered(chain, session.requestTimeoutNanos());
-                if (chain.leave()) {
-                    // What is on the way still uses the memory, which goes back when that has ended.
-                    enter(Phase.ABANDONED);
-                    throw unanswered;
-                }
+        conclude(chain.size() == 0 || chain.hasEnded() || session.sidePairs().waiter().await(chain));
+    }
+
+    private void conclude(boolean hasEnded) {
+        if (!hasEnded) {
+            RuntimeException unanswered = session.failure().unanswered(chain, session.requestTimeoutNanos());
+            if (chain.leave()) {
+                // What is on the way still uses the memory, which goes back when that has ended.
+                enter(Phase.ABANDONED);
+                throw unanswered;
             }
         }
         enter(Phase.EXECUTED);

@@ -21,7 +21,7 @@ public final class PackageAccess {
 
     /// The rkey of `lease`.
     public static int key(Lease lease) {
-        return lease.held.key();
+        return lease.held.key(1);
     }
 
     /// The virtual address at the node of the first byte of `lease`.

@@ -37,6 +37,7 @@ import io.leasehold.rdma.ProtectionDomain;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionOpcode;
@@ -52,6 +53,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +101,11 @@ public final class BareClient implements AutoCloseable {
     private final @Nullable Map<Integer, Granted> leasesByKey;
     private @Nullable BareCalls calls;
     private @Nullable SendBatch batch;
+    private final boolean hasSide;
+    private @Nullable QueuePair side;
+    private @Nullable SendBatch sideBatch;
+    /// The keys that it has for the active data queue pair alone. All others go to the side queue pair, if there is one.
+    private final Set<Integer> mainKeys = ConcurrentHashMap.newKeySet();
     private long lastRequest;
     private long lastAccess;
     private int active;
@@ -125,7 +132,10 @@ public final class BareClient implements AutoCloseable {
     /// @param modes what becomes of the modes of its requests on their way
     /// @param leasesByKey for a two-sided client, the leases of all clients: an access with one of these keys becomes a call that names
     ///        the lease
-    BareClient(RdmaDevice device, EndpointAddress node, UnaryOperator<LeaseMode> modes, @Nullable Map<Integer, Granted> leasesByKey) {
+    /// @param hasSide whether it uses the keys of a side queue pair in place of those that the node grants, as far as it gets them
+    BareClient(RdmaDevice device, EndpointAddress node, UnaryOperator<LeaseMode> modes, @Nullable Map<Integer, Granted> leasesByKey,
+            boolean hasSide) {
+        this.hasSide = hasSide;
         this.leasesByKey = leasesByKey;
         this.device = device;
         this.node = node;
@@ -182,7 +192,10 @@ public final class BareClient implements AutoCloseable {
         batch = pairs.get(index).newSendBatch();
         wordKey = bound.wordKey();
         keys.clear();
-        bound.keys().forEach((LeaseKey key) -> keys.put(key.lease(), key.key()));
+        replaceSide();
+        mainKeys.clear();
+        mainKeys.add(wordKey);
+        bound.keys().forEach((LeaseKey key) -> keys.put(key.lease(), keyToUse(key.lease(), key.key())));
         if (leasesByKey != null) {
             leasesByKey.remove(wordKey);
             // A key that the activation has replaced stands for no lease any more.
@@ -190,6 +203,43 @@ public final class BareClient implements AutoCloseable {
             leasesByKey.values().removeAll(rebound);
             rebound.forEach(lease -> leasesByKey.put(key(lease), lease));
         }
+    }
+
+    private void replaceSide() {
+        if (side != null) {
+            call(new ControlMessage.DropSide(0), ControlMessage.Done.class);
+            side.close();
+            side = null;
+        }
+        if (hasSide) {
+            QueuePair pair = domain.createQueuePair(QueuePairOptions.of(dataCompletions, dataCompletions).withDepth(DATA_DEPTH, 1));
+            try {
+                pair.connect(node, new ConnectionHello(Role.SIDE, 0, id).encode(), PATIENCE);
+                side = pair;
+                sideBatch = pair.newSendBatch();
+            } catch (RdmaException e) {
+                pair.close();
+                if (!e.getMessage().contains("no room for another")) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private int keyToUse(long lease, int mainKey) {
+        // The client may know a moment before the node that the pair is connected.
+        for (int tries = 0; side != null && tries < 100; tries++) {
+            Reply reply = call(new ControlMessage.OpenSide(0, lease));
+            if (reply instanceof ControlMessage.SideKey(int key)) {
+                mainKeys.remove(key);
+                return key;
+            }
+            if (!((Failed) reply).detail().contains("not connected")) {
+                break;
+            }
+        }
+        mainKeys.add(mainKey);
+        return mainKey;
     }
 
     private void postReceive(int slot) {
@@ -318,11 +368,15 @@ public final class BareClient implements AutoCloseable {
     }
 
     private Reply kept(Reply reply) {
-        if (reply instanceof Granted granted) {
+        if (reply instanceof Granted given) {
+            Granted granted = new Granted(given.lease(), given.offset(), given.lengthBytes(), keyToUse(given.lease(), given.key()),
+                    given.generation(), given.word(), given.era(), given.beginNanos(), given.unitNanos(),
+                    given.units(), given.endNanos(), given.nodeNanos());
             keys.put(granted.lease(), granted.key());
             if (leasesByKey != null) {
                 leasesByKey.put(granted.key(), granted);
             }
+            return granted;
         }
         return reply;
     }
@@ -416,7 +470,7 @@ public final class BareClient implements AutoCloseable {
             Consumer<SendBatch> oneSided) {
         Granted lease = leasesByKey == null ? null : leasesByKey.get(key);
         if (lease == null) {
-            return complete(oneSided);
+            return complete(side == null || mainKeys.contains(key) ? batch : sideBatch, oneSided);
         }
         if (calls == null) {
             calls = new BareCalls(device, domain, node, id);
@@ -426,8 +480,8 @@ public final class BareClient implements AutoCloseable {
                 local.memory().asSlice(ANSWER));
     }
 
-    private WorkCompletionStatus complete(Consumer<SendBatch> request) {
-        SendBatch requests = Objects.requireNonNull(batch, "ready() comes first");
+    private WorkCompletionStatus complete(@Nullable SendBatch target, Consumer<SendBatch> request) {
+        SendBatch requests = Objects.requireNonNull(target, "ready() comes first");
         request.accept(requests);
         PostStatus status = requests.post();
         if (status == PostStatus.INVALID_REQUEST) {
@@ -504,6 +558,9 @@ public final class BareClient implements AutoCloseable {
             calls.close();
         }
         pairs.forEach(QueuePair::close);
+        if (side != null) {
+            side.close();
+        }
         control.close();
         local.close();
         messages.close();

@@ -98,7 +98,8 @@ public final class LeaseCluster implements AutoCloseable {
 
     /// A bare client that has introduced itself, for the caller to make ready, and to close or kill.
     BareClient openBareClient(RdmaDevice device) {
-        return new BareClient(device, node.address(), setting.modes(), setting.fabric() == Fabric.TWO_SIDED ? leasesByKey : null);
+        return new BareClient(device, node.address(), setting.modes(), setting.fabric() == Fabric.TWO_SIDED ? leasesByKey : null,
+                setting.hasSides());
     }
 
     /// A session that lives as long as the cluster.

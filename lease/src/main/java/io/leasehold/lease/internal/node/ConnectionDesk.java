@@ -95,7 +95,8 @@ final class ConnectionDesk {
             }
             switch (hello.role()) {
                 case CONTROL -> connectControl(request, hello);
-                case DATA -> connectData(request, hello);
+                case DATA -> connectData(request, hello, 0, NodeSession.PATHS_MAX);
+                case SIDE -> connectData(request, hello, NodeSession.PATHS_MAX, ConnectionHello.SIDES_MAX);
                 case CALL -> connectCalls(request, hello);
                 case STREAM -> connectStream(request, hello);
             }
@@ -108,8 +109,9 @@ final class ConnectionDesk {
 
     private @Nullable String shortage(ConnectionHello hello) {
         String refusal = headroom.refusalOfSession();
-        if (refusal == null) {
-            return null;
+        // A session does without side queue pairs, so they get nothing of what is kept for it.
+        if (refusal == null || hello.role() == ConnectionHello.Role.SIDE) {
+            return refusal;
         }
         return decide(() -> sessions.find(hello.session()) == null ? refusal : null) != null ? refusal : headroom.refusalOfConnection();
     }
@@ -134,17 +136,17 @@ final class ConnectionDesk {
         }
     }
 
-    private void connectData(ConnectionRequest request, ConnectionHello hello) {
-        if (hello.index() >= NodeSession.PATHS_MAX) {
-            reject(request,
-                    "data queue pair " + hello.index() + " is one too many; a session has at most " + NodeSession.PATHS_MAX);
+    /// @param first where those of its role begin among the session's paths
+    private void connectData(ConnectionRequest request, ConnectionHello hello, int first, int countMax) {
+        if (hello.index() >= countMax) {
+            reject(request, "data queue pair " + hello.index() + " is one too many; a session has at most " + countMax);
             return;
         }
         SessionTable.Leave leave = admit(request, hello);
         if (leave == null) {
             return;
         }
-        DataPath path = fabric.newDataPath(leave.device(), hello.session(), hello.index(), leave.domain());
+        DataPath path = fabric.newDataPath(leave.device(), hello.session(), first + hello.index(), leave.domain());
         String refusal = decide(() -> closed ? CLOSING : sessions.add(path));
         if (refusal != null) {
             path.close();

@@ -24,6 +24,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
@@ -40,6 +41,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
@@ -242,6 +244,8 @@ final class RequestDesk {
         try {
             return switch (request) {
                 case MoreKeys more -> sessions.moreKeys(session, more);
+                case OpenSide open -> sessions.openSide(session, open);
+                case DropSide drop -> sessions.dropSide(session, drop);
                 case Allocate allocate -> memory.sessionAllocations().allocate(session, "", allocate.bytes());
                 case AllocatePooled(String hint, long bytes) -> memory.sessionAllocations().allocate(session, hint, bytes);
                 case Free free -> memory.sessionAllocations().free(session, free);

@@ -18,13 +18,18 @@ import io.leasehold.lease.internal.node.grant.NodeSession.AskedActivation;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
+import io.leasehold.lease.internal.protocol.ControlMessage.SideKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.settings.NodeSize;
@@ -180,7 +185,8 @@ final class SessionTable {
         } catch (RdmaException e) {
             throw new RefusedException(Reason.OUT_OF_SESSIONS, "no lease words for another session: " + e.getMessage());
         }
-        NodeSession session = new NodeSession(hello.session(), principal, account, partition, row, clock, this::termOver);
+        NodeSession session =
+                new NodeSession(hello.session(), principal, account, partition, row, clock, fabric.sideLimits(), this::termOver);
         try {
             session.partition.device.backing().enter(session);
         } catch (RdmaException e) {
@@ -291,6 +297,9 @@ final class SessionTable {
             return session.pathsClosing + " earlier data queue pairs of the session are still being closed; close your end of them";
         }
         remove(session, path.index());
+        if (isSide(path) && !fabric.sideLimits().pairs.tryAcquire()) {
+            return "the node has no room for another side queue pair";
+        }
         session.paths[path.index()] = path;
         return null;
     }
@@ -317,11 +326,49 @@ final class SessionTable {
             servers.commit();
             if (session.active == old) {
                 Activation.drop(session);
+            } else if (isSide(old)) {
+                session.sideKeys.drop(old);
             }
             session.paths[index] = null;
             session.pathsClosing++;
-            closer.close(old, () -> whenClosed.accept(() -> session.pathsClosing--));
+            close(old, () -> whenClosed.accept(() -> session.pathsClosing--));
         }
+    }
+
+    private void close(DataPath path, Runnable afterwards) {
+        closer.close(path, () -> {
+            fabric.sideLimits().pairs.release(isSide(path) ? 1 : 0);
+            afterwards.run();
+        });
+    }
+
+    private static boolean isSide(DataPath path) {
+        return path.index() >= NodeSession.PATHS_MAX;
+    }
+
+    private static int pathOfSide(int index) throws RefusedException {
+        if (index < 0 || index >= ConnectionHello.SIDES_MAX) {
+            throw MemoryDesk.bad("a session has no side queue pair " + index);
+        }
+        return NodeSession.PATHS_MAX + index;
+    }
+
+    SideKey openSide(NodeSession session, OpenSide request) throws RefusedException {
+        servers.commit();
+        DataPath path = session.paths[pathOfSide(request.index())];
+        NodeLease lease = session.leases.get(request.lease());
+        if (lease == null || lease.state != NodeLease.State.LIVE) {
+            throw MemoryDesk.bad("the session has no live lease " + request.lease());
+        }
+        if (path == null || !path.isUsable()) {
+            throw new RefusedException(Reason.UNAVAILABLE, "side queue pair " + request.index() + " is not connected or has failed");
+        }
+        return new SideKey(session.sideKeys.open(lease, path));
+    }
+
+    Done dropSide(NodeSession session, DropSide request) throws RefusedException {
+        remove(session, pathOfSide(request.index()));
+        return new Done();
     }
 
     /// A queue pair may have failed: an event has named its number.
@@ -432,7 +479,7 @@ final class SessionTable {
         Activation.dropWords(session);
         servers.revoke(session.leases.sorted());
         Activation.drop(session);
-        for (int index = 0; index < NodeSession.PATHS_MAX; index++) {
+        for (int index = 0; index < session.paths.length; index++) {
             remove(session, index);
         }
         leftovers.untilDone(() -> vacate(session));
@@ -467,7 +514,7 @@ final class SessionTable {
         session.ended = true;
         calls.end(session);
         session.active = null;
-        for (int index = 0; index < NodeSession.PATHS_MAX; index++) {
+        for (int index = 0; index < session.paths.length; index++) {
             DataPath path = session.paths[index];
             if (path != null) {
                 session.paths[index] = null;
@@ -476,7 +523,7 @@ final class SessionTable {
                 } catch (RuntimeException e) {
                     LOG.log(Level.WARNING, "data queue pair " + path.number() + " cannot be taken to ERR; it is closed", e);
                 }
-                closer.close(path, () -> { });
+                close(path, () -> { });
             }
         }
     }

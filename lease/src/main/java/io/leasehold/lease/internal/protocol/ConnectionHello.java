@@ -14,7 +14,7 @@ import java.util.UUID;
 /// ```
 ///
 /// @param role what the queue pair is for
-/// @param index which data queue pair it is, 0 to 255; [#FOR_ENGINE] for a stream that carries only calls of the engine; else 0
+/// @param index which data or side queue pair it is, 0 to 255; [#FOR_ENGINE] for a stream that carries only calls of the engine; else 0
 /// @param session the session that it belongs to; a data queue pair is refused unless the node knows it
 public record ConnectionHello(Role role, int index, UUID session) {
     /// What a queue pair is for.
@@ -26,10 +26,14 @@ public record ConnectionHello(Role role, int index, UUID session) {
         /// Calls, at a node with [Feature#CALLS].
         CALL,
         /// No queue pair, but a stream of calls, at a node with [Feature#STREAMS].
-        STREAM
+        STREAM,
+        /// One-sided access beside the active data queue pair, at a node with [Feature#SIDE_PAIRS].
+        SIDE
     }
 
     public static final int FOR_ENGINE = 1;
+    /// The most side queue pairs of a session.
+    public static final int SIDES_MAX = 15;
 
     static final int BYTES = 24;
     private static final int MAGIC = 'L' << 24 | 'E' << 16 | 'A' << 8 | 'S';

@@ -27,6 +27,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
@@ -53,6 +54,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Names;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
@@ -73,6 +75,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
+import io.leasehold.lease.internal.protocol.ControlMessage.SideKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
@@ -127,7 +130,7 @@ import java.util.UUID;
 /// | 20 | AcquireIn | 148 | WallClock |
 /// | 21 | Identify | 149 | Standing |
 /// | 22 | ReplaceNamed | 150 | HeapUse |
-/// | 23 | DestroyHeapById | | |
+/// | 23 | DestroyHeapById | 151 | SideKey |
 /// | 24 | PollNotices | | |
 /// | 25 | AddWriter | | |
 /// | 26 | RemoveWriter | | |
@@ -154,6 +157,8 @@ import java.util.UUID;
 /// | 47 | Enrol | | |
 /// | 48 | Relist | | |
 /// | 49 | ReadHeapUse | | |
+/// | 50 | OpenSide | | |
+/// | 51 | DropSide | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -250,6 +255,8 @@ public final class ControlCodec {
             case Hello _ -> Opcode.HELLO;
             case Activate _ -> Opcode.ACTIVATE;
             case MoreKeys _ -> Opcode.MORE_KEYS;
+            case OpenSide _ -> Opcode.OPEN_SIDE;
+            case DropSide _ -> Opcode.DROP_SIDE;
             case Acquire _ -> Opcode.ACQUIRE;
             case Relinquish _ -> Opcode.RELINQUISH;
             case Beat _ -> Opcode.BEAT;
@@ -323,6 +330,7 @@ public final class ControlCodec {
             case ClientPage _ -> Opcode.CLIENT_PAGE;
             case WallClock _ -> Opcode.WALL_CLOCK;
             case HeapUse _ -> Opcode.HEAP_USE;
+            case SideKey _ -> Opcode.SIDE_KEY;
         };
     }
 
@@ -387,6 +395,8 @@ public final class ControlCodec {
             case ListClients(long after) -> writer.u64(after);
             case ReadHeapUse(int skipped) -> writer.u32(skipped);
             case ReadWallClock _ -> { }
+            case OpenSide(int index, long lease) -> writer.u32(index).u64(lease);
+            case DropSide(int index) -> writer.u32(index);
             case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
             case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
             case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
@@ -456,6 +466,7 @@ public final class ControlCodec {
             case Heap(long heap, long root, long bytes, boolean created) ->
                 writer.u64(heap).u64(root).u64(bytes).bool(created);
             case Unprotected(int key) -> writer.u32(key);
+            case SideKey(int key) -> writer.u32(key);
             case Failed(Reason reason, String detail) -> writer.u8(WireCode.of(reason)).text(detail, DETAIL_BYTES_MAX);
             case Reported(NodeReport report) -> writeReport(report, writer);
             case Identified(long allocation, Named named) -> writeReply(named, writer.u64(allocation));
@@ -547,6 +558,8 @@ public final class ControlCodec {
             case Opcode.LIST_CLIENTS -> new ListClients(in.u64());
             case Opcode.READ_WALL_CLOCK -> new ReadWallClock();
             case Opcode.READ_HEAP_USE -> new ReadHeapUse(in.u32());
+            case Opcode.OPEN_SIDE -> new OpenSide(in.u32(), in.u64());
+            case Opcode.DROP_SIDE -> new DropSide(in.u32());
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
@@ -611,6 +624,7 @@ public final class ControlCodec {
             case Opcode.ROSTER_PAGE -> new RosterPage(in.u64(), RosterCodec.read(in));
             case Opcode.STANDING -> RosterCodec.readStanding(in);
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
+            case Opcode.SIDE_KEY -> new SideKey(in.u32());
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
             case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
@@ -669,6 +683,8 @@ public final class ControlCodec {
         static final int ENROL = 47;
         static final int RELIST = 48;
         static final int READ_HEAP_USE = 49;
+        static final int OPEN_SIDE = 50;
+        static final int DROP_SIDE = 51;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -693,6 +709,7 @@ public final class ControlCodec {
         static final int WALL_CLOCK = 148;
         static final int STANDING = 149;
         static final int HEAP_USE = 150;
+        static final int SIDE_KEY = 151;
 
         private Opcode() {
         }

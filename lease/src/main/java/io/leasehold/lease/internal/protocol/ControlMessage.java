@@ -45,6 +45,19 @@ public sealed interface ControlMessage {
     record Keys(int wordKey, int generation, int total, int from, List<LeaseKey> keys) implements Reply {
     }
 
+    /// Opens the range of a live lease on the side queue pair `index` too, until the lease ends. This and [DropSide] need
+    /// [Feature#SIDE_PAIRS].
+    record OpenSide(int index, long lease) implements Request {
+    }
+
+    /// Response to [OpenSide].
+    record SideKey(int key) implements Reply {
+    }
+
+    /// Ends the side queue pair `index`. No request that was posted to it takes effect after the response.
+    record DropSide(int index) implements Request {
+    }
+
     /// The key that a live lease has now.
     record LeaseKey(long lease, int key) {
     }

@@ -40,7 +40,9 @@ public enum Feature {
     /// The node tells what it keeps on its Java heap.
     HEAP_USE(15),
     /// The node accepts streams of the frames of [CallCodec]. Bit 9 stood for the frames of 0.3.0, and stays unused.
-    STREAMS(16);
+    STREAMS(16),
+    /// The node accepts side queue pairs, and opens leases on them.
+    SIDE_PAIRS(17);
 
     private final int bit;
 

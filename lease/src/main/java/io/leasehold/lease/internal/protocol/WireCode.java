@@ -17,6 +17,7 @@ final class WireCode {
             case DATA -> 1;
             case CALL -> 2;
             case STREAM -> 4;
+            case SIDE -> 5;
         };
     }
 

@@ -222,6 +222,15 @@ final class RecordedControlProtocolTest {
     }
 
     @Test
+    void theMessagesOfSideQueuePairsKeepTheirBytes() throws MalformedMessageException {
+        assertRecorded(new ControlMessage.OpenSide(1, 2), "044c32001c0000000807060504030201010000000200000000000000");
+        assertRecorded(new ControlMessage.DropSide(1), "044c330014000000080706050403020101000000");
+        assertRecorded(new ControlMessage.SideKey(1), "044c970014000000080706050403020101000000");
+        assertThat(Feature.decode(new byte[] {0, 0, 2})).containsExactly(Feature.SIDE_PAIRS);
+        assertThat(new ConnectionHello(ConnectionHello.Role.SIDE, 3, new UUID(1, 2)).encode()).containsSequence(1, 0, 5, 3);
+    }
+
+    @Test
     void theMessagesOfTheWallClockKeepTheirBytes() throws MalformedMessageException {
         assertRecorded(new ControlMessage.ReadWallClock(), "044c2d00100000000807060504030201");
         assertRecorded(new ControlMessage.WallClock(1), "044c94001800000008070605040302010100000000000000");

@@ -179,13 +179,29 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     ///
     /// @throws RdmaException if there is no connection by `deadlineNanos`, or [#stop()] was called
     public QueuePair connectData(int index, long deadlineNanos) {
+        return connectData(Role.DATA, index, dataCompletions, deadlineNanos);
+    }
+
+    /// As [#connectData], if the node offers [Feature#SIDE_PAIRS].
+    public QueuePair connectSide(int index, CompletionQueue completions, long deadlineNanos) {
+        return connectData(Role.SIDE, index, completions, deadlineNanos);
+    }
+
+    /// A completion queue for side queue pairs, which lasts as long as the session.
+    public CompletionQueue moreCompletions() {
+        synchronized (resources) {
+            return taken(device.createCompletionQueue(2 * sendDepth));
+        }
+    }
+
+    private QueuePair connectData(Role role, int index, CompletionQueue completions, long deadlineNanos) {
         // As many READs as the device carries: who waits for an answer before the next one keeps the node waiting.
-        QueuePair queuePair = create(options(dataCompletions, sendDepth, 1).withMaxReadAtomic(device.attributes().maxReadAtomic()));
+        QueuePair queuePair = create(options(completions, sendDepth, 1).withMaxReadAtomic(device.attributes().maxReadAtomic()));
         connect(queuePair, () -> {
             if (device instanceof SoftwareDevice software) {
                 software.pingRarely(queuePair);
             }
-        }, new ConnectionHello(Role.DATA, index, session), deadlineNanos);
+        }, new ConnectionHello(role, index, session), deadlineNanos);
         return queuePair;
     }
 

@@ -16,6 +16,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
@@ -30,6 +31,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
@@ -116,7 +118,7 @@ public final class IdleSessionTracker {
     private static boolean isAccountedFor(Request request) {
         return switch (request) {
             case Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Activate _, MoreKeys _, Allocate _, Free _ -> true;
-            case AllocatePooled _, AllocateLeased _, Upgrade _, Exchange _ -> true;
+            case AllocatePooled _, AllocateLeased _, Upgrade _, Exchange _, OpenSide _, DropSide _ -> true;
             case OpenNamed _, Identify _, FreeNamed _, RenameNamed _, ReplaceNamed _, ListNames _, Report _ -> true;
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;

@@ -1,9 +1,18 @@
 package io.leasehold.lease.internal.client.data;
 
+import org.jspecify.annotations.Nullable;
+
 /// What a [WorkChain] needs of the lease of an operation. `toString()` describes the lease for error messages. Thread-safe.
 public interface ChainLease {
-    /// The rkey that opens the range.
-    int key();
+    /// The rkey that opens the range on the queue pair of `generation`.
+    int key(int generation);
+
+    /// Whether it has an rkey for the side queue pair of `generation`.
+    boolean hasSideKey(int generation);
+
+    /// Counts a use that has lacked such a key, and returns where to put one. That is `null` before `usesMin` of them, and for a lease that
+    /// can have none.
+    @Nullable SideBindings noteMissingKey(int usesMin);
 
     /// Whether the lease expires.
     boolean hasDeadline();

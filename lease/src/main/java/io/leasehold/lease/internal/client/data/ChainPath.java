@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.client.data.WorkChain.Fault;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.PostStatus;
+import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.WorkCompletion;
 import io.leasehold.rdma.WorkCompletionStatus;
 import java.util.Arrays;
@@ -27,12 +28,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// No lock is held while a doorbell rings, for on a link inside one JVM a doorbell carries out the request and delivers its
 /// completion.
+///
+/// The path of one of the [SidePairs] has no backlog. It ends a chain that it cannot finish as UNREACHABLE, and the caller takes the
+/// rest to the main path.
 public final class ChainPath {
     private static final System.Logger LOG = System.getLogger(ChainPath.class.getName());
 
     private final CompletionQueue completions;
     private final CallbackQueue callbacks;
     private final SessionState state;
+    /// `null` unless it is the path of a side queue pair.
+    private final @Nullable ChainPath main;
     private final Backlog backlog = new Backlog();
     private final LongAdder doorbells = new LongAdder();
     private final AtomicInteger pumping = new AtomicInteger();
@@ -45,6 +51,10 @@ public final class ChainPath {
     private final AtomicReference<@Nullable DataPair> active = new AtomicReference<>();
     private final ConcurrentLinkedQueue<DataPair> silenced = new ConcurrentLinkedQueue<>();
     private volatile Consumer<DataPair> onDrained = _ -> { };
+    private final AtomicInteger unawaited = new AtomicInteger();
+    /// The generations of the last pair that was opened, and of the last on which a change has stayed in doubt.
+    private volatile int openedGeneration;
+    private final AtomicInteger doubtedGeneration = new AtomicInteger();
 
     /// What came of an attempt to post.
     private enum Attempt {
@@ -55,10 +65,24 @@ public final class ChainPath {
     }
 
     public ChainPath(CompletionQueue completions, CallbackQueue callbacks, SessionState state) {
+        this(completions, callbacks, state, null);
+    }
+
+    private ChainPath(CompletionQueue completions, CallbackQueue callbacks, SessionState state, @Nullable ChainPath main) {
+        this.main = main;
         this.completions = completions;
         this.callbacks = callbacks;
         this.state = state;
         completions.onCompletion(this::deliver);
+    }
+
+    /// Returns a path for side queue pairs, which knows the chains of this one.
+    ChainPath beside(CompletionQueue itsCompletions) {
+        return new ChainPath(itsCompletions, callbacks, state, this);
+    }
+
+    private @Nullable WorkChain[] table() {
+        return main == null ? chains : main.chains;
     }
 
     /// Has `action` run once for each pair that broke, when nothing is on the way on it any more; it must not wait.
@@ -86,8 +110,37 @@ public final class ChainPath {
         callbacks.run();
     }
 
+    /// As [#submit(WorkChain)], for a chain whose poster goes on before it waits.
+    public void submitUnawaited(WorkChain chain) {
+        noteUnawaited(chain);
+        submit(chain);
+    }
+
+    private void noteUnawaited(WorkChain chain) {
+        chain.isUnawaited = true;
+        unawaited.incrementAndGet();
+    }
+
+    /// Whether a chain may take another queue pair now. It must overtake nothing that its thread has posted here, and no change in doubt
+    /// that the node may still execute.
+    boolean mayBeOvertaken() {
+        return unawaited.get() == 0 && openedGeneration > doubtedGeneration.get();
+    }
+
+    /// Notes that a change of `chain` may take effect until the session has activated another queue pair.
+    void noteDoubt(WorkChain chain) {
+        DataPair pair = chain.pair;
+        doubtedGeneration.accumulateAndGet(pair == null ? 0 : pair.generation, Math::max);
+    }
+
+    /// Posts a chain in state READY to a side queue pair, or returns false if that has no room or is broken.
+    boolean tryPost(WorkChain chain, DataPair pair) {
+        return post(chain, pair) == Attempt.TAKEN;
+    }
+
     /// As [#submit(WorkChain)], for a chain that no thread waits for.
     public void submit(WorkChain chain, Runnable onEnd) {
+        noteUnawaited(chain);
         submit(chain, onEnd, callbacks::add);
     }
 
@@ -107,7 +160,9 @@ public final class ChainPath {
     }
 
     private void postLater(WorkChain chain) {
-        if (!backlog.add(chain, state)) {
+        if (main != null) {
+            end(chain, Fault.UNREACHABLE);
+        } else if (!backlog.add(chain, state)) {
             end(chain, faultOfRest());
         }
     }
@@ -123,6 +178,7 @@ public final class ChainPath {
     /// Opens the path: posts what waits, then what comes.
     public void open(DataPair pair) {
         active.set(pair);
+        openedGeneration = pair.generation;
         // It may have broken in between: whoever noticed could not take away what was not there yet.
         if (pair.isBroken()) {
             retire(pair);
@@ -135,7 +191,7 @@ public final class ChainPath {
     ///
     /// @return whether the caller was the first to say so
     public boolean breakPair(DataPair pair) {
-        if (pair.isBroken() || !pair.markBroken(SystemClock.NANOS.getAsLong())) {
+        if (pair.isSide() != (main != null) || pair.isBroken() || !pair.markBroken(SystemClock.NANOS.getAsLong())) {
             return false;
         }
         retire(pair);
@@ -147,6 +203,18 @@ public final class ChainPath {
 
     private void retire(DataPair pair) {
         active.compareAndSet(pair, null);
+    }
+
+    /// Finds out whether `pair` broke while nobody used it, or broke and does not tell how its requests ended.
+    public void inspect(DataPair pair, long silenceNanos) {
+        if (!pair.isBroken()) {
+            if (pair.queuePair.state() == QueuePairState.ERR) {
+                breakPair(pair);
+            }
+        } else if (!pair.isDrained() && SystemClock.NANOS.getAsLong() - pair.brokenAtNanos() > silenceNanos) {
+            pair.queuePair.close();
+            silence(pair);
+        }
     }
 
     /// How many doorbells the path has rung.
@@ -367,7 +435,7 @@ public final class ChainPath {
 
     private void complete(WorkCompletion entry) {
         long id = entry.id();
-        @Nullable WorkChain[] table = chains;
+        @Nullable WorkChain[] table = table();
         int number = WorkChain.chainOf(id);
         WorkChain chain = number < table.length ? table[number] : null;
         DataPair pair = chain == null ? null : chain.pair;
@@ -385,7 +453,7 @@ public final class ChainPath {
     }
 
     private void endSilenced(DataPair pair) {
-        for (WorkChain chain : chains) {
+        for (WorkChain chain : table()) {
             if (chain != null && chain.pair == pair) {
                 land(chain);
             }
@@ -428,11 +496,11 @@ public final class ChainPath {
         chain.from = chain.errorAt;
         chain.status = chain.errorStatus;
         Fault fault = verdict(chain);
-        if (fault == Fault.NONE) {
+        if (fault == Fault.NONE && main == null) {
             chain.setState(WorkChain.READY);
             pair.flushed.add(chain);
         } else {
-            end(chain, fault);
+            end(chain, fault == Fault.NONE ? Fault.UNREACHABLE : fault);
         }
         // Last: it lets recovery begin, which takes what was flushed.
         release(pair, count);
@@ -452,6 +520,13 @@ public final class ChainPath {
     /// Ends a chain that nothing is on the way of.
     void end(WorkChain chain, Fault fault) {
         chain.fault = fault;
+        if (fault != Fault.NONE && chain.changeInDoubt() >= 0) {
+            noteDoubt(chain);
+        }
+        if (chain.isUnawaited) {
+            chain.isUnawaited = false;
+            unawaited.decrementAndGet();
+        }
         Runnable onEnd = chain.onEnd;
         long use = chain.use();
         chain.setState(WorkChain.ENDED);

@@ -4,6 +4,7 @@ import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.WaitPolicy;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +18,16 @@ public final class ChainWaiter {
     private static final int GRACE_SHARE = 4;
 
     private final ChainPath path;
+    private final IntSupplier onTheWay;
     private final CallbackQueue callbacks;
     private final long timeoutNanos;
     private final WaitPolicy policy = new WaitPolicy();
     private final Predicate<WorkChain> poll = this::poll;
 
     /// @param timeoutNanos how long an operation may take
-    ChainWaiter(ChainPath path, CallbackQueue callbacks, long timeoutNanos) {
+    /// @param onTheWay counts the chains on all paths of the session, whose waiters share the cores
+    ChainWaiter(ChainPath path, CallbackQueue callbacks, long timeoutNanos, IntSupplier onTheWay) {
+        this.onTheWay = onTheWay;
         this.path = path;
         this.callbacks = callbacks;
         this.timeoutNanos = timeoutNanos;
@@ -33,11 +37,15 @@ public final class ChainWaiter {
     ///
     /// @return whether it has; `false`: it is on the way still, and [WorkChain#leave] must follow
     public boolean await(WorkChain chain) {
-        if (policy.await(chain, poll, path.onTheWay()) || chain.hasEnded()) {
+        if (policy.await(chain, poll, onTheWay.getAsInt()) || chain.hasEnded()) {
             return true;
         }
         path.stopPolling();
-        return parkUntil(chain, begin(chain) + timeoutNanos) || giveUp(chain);
+        if (parkUntil(chain, begin(chain) + timeoutNanos) || giveUp(chain)) {
+            return true;
+        }
+        path.noteDoubt(chain);
+        return false;
     }
 
     private static long begin(WorkChain chain) {

@@ -134,6 +134,11 @@ public final class DataPair {
         }
     }
 
+    /// Whether it is one of the [SidePairs], and not the active data queue pair.
+    boolean isSide() {
+        return generation < 0;
+    }
+
     /// Places of the send queue.
     int depth() {
         return depth;

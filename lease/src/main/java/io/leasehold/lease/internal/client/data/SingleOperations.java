@@ -3,7 +3,6 @@ package io.leasehold.lease.internal.client.data;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.data.WorkChain.Fault;
@@ -31,10 +30,9 @@ public final class SingleOperations {
     private static final long SPREAD = 0x9e3779b97f4a7c15L;
     private static final long SHUT_POLL_NANOS = 100_000;
 
-    private final ChainPath path;
+    private final SidePairs pairs;
     private final SessionState state;
     private final ChainFailure failure;
-    private final ChainWaiter waiter;
     private final Connector connector;
     private final int scratchBytes;
     /// What each chain has of the connector's first scratch.
@@ -45,10 +43,10 @@ public final class SingleOperations {
     private final Semaphore freed = new Semaphore(0);
     private final long timeoutNanos;
 
-    public SingleOperations(ChainPath path, SessionState state, ChainFailure failure, CallbackQueue callbacks, Connector connector,
+    public SingleOperations(ChainPath path, SidePairs pairs, SessionState state, ChainFailure failure, Connector connector,
             SessionOptions options, long timeoutNanos) {
         int depth = options.depth();
-        this.path = path;
+        this.pairs = pairs;
         this.state = state;
         this.failure = failure;
         this.timeoutNanos = timeoutNanos;
@@ -57,7 +55,6 @@ public final class SingleOperations {
         scratchBytes = scratchBytes(options);
         firstBytes = (int) (scratch.memory().byteSize() / depth);
         pool = new WorkChain[depth];
-        waiter = new ChainWaiter(path, callbacks, timeoutNanos);
         for (int number = 0; number < depth; number++) {
             WorkChain chain = new WorkChain(number, 1, scratch, scratch.memory());
             chain.reclaim = () -> give(chain);
@@ -79,10 +76,6 @@ public final class SingleOperations {
     /// How many bytes one operation can transfer.
     public int transferMax() {
         return scratchBytes;
-    }
-
-    public ChainWaiter waiter() {
-        return waiter;
     }
 
     /// Reads into `into`, at most [#transferMax()] bytes.
@@ -139,8 +132,7 @@ public final class SingleOperations {
     }
 
     private void run(WorkChain chain) {
-        path.submit(chain);
-        if (!chain.hasEnded() && !waiter.await(chain)) {
+        if (!pairs.run(chain)) {
             RuntimeException unanswered = failure.unanswered(chain, timeoutNanos);
             if (chain.leave()) {
                 throw unanswered;

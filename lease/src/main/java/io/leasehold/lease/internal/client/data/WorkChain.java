@@ -96,8 +96,14 @@ public final class WorkChain {
     int from;
     int limit;
     @Nullable DataPair pair;
-    private @Nullable SendBatch batch;
-    private @Nullable DataPair batchPair;
+    /// For the data queue pair and for the side queue pair that it was last posted to.
+    private final @Nullable SendBatch[] batches = new SendBatch[2];
+    private final @Nullable DataPair[] batchPairs = new DataPair[2];
+    /// Which of the [SidePairs] it prefers; negative for none. A chain stays with the thread that used it last, as a rule.
+    int side = -1;
+    int collisions;
+    /// Whether its poster goes on meanwhile, so that later chains must not overtake it.
+    boolean isUnawaited;
 
     // What completions said; written by whoever drains, read by whoever ends the post.
     int errorAt = -1;
@@ -295,6 +301,16 @@ public final class WorkChain {
         return size;
     }
 
+    /// A lease of its operations that has no key for the side queue pair of `generation`.
+    @Nullable ChainLease lackingSideKey(int generation) {
+        for (int i = 0; i < size; i++) {
+            if (!leases[i].hasSideKey(generation)) {
+                return leases[i];
+            }
+        }
+        return null;
+    }
+
     /// Whether the next operation to post is a WRITE or an atomic.
     boolean beginsWithChange() {
         return kinds[from] != Kind.READ;
@@ -321,16 +337,17 @@ public final class WorkChain {
 
     /// Adds the requests `[from, limit)` to a send batch of `target`.
     SendBatch build(DataPair target) {
-        SendBatch requests = batch;
-        if (requests == null || batchPair != target) {
+        int place = target.isSide() ? 1 : 0;
+        SendBatch requests = batches[place];
+        if (requests == null || batchPairs[place] != target) {
             requests = target.queuePair.newSendBatch();
-            batch = requests;
-            batchPair = target;
+            batches[place] = requests;
+            batchPairs[place] = target;
         }
         int last = limit - 1;
         for (int i = from; i <= last; i++) {
             long id = requestId(i, target.generation);
-            int key = leases[i].key();
+            int key = leases[i].key(target.generation);
             switch (kinds[i]) {
                 case READ -> requests.read(id, region, locals[i], lengths[i], remotes[i], key);
                 case WRITE -> requests.write(id, region, locals[i], lengths[i], remotes[i], key);

@@ -8,12 +8,14 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.client.data.ChainLease;
+import io.leasehold.lease.internal.client.data.SideBindings;
 import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,9 @@ public final class HeldLease implements ChainLease {
 
     /// The activation that `key` belongs to, high, and the key, low: read as one.
     private volatile long binding;
+    private volatile @Nullable SideBindings sides;
+    /// Threads may lose each other's updates.
+    private int usesWithoutSideKey;
     /// Whether the node may hold the lease for longer than its word, as it is known here, says.
     private volatile boolean mayOutlive;
     private final LeaseEnding ending = new LeaseEnding();
@@ -253,8 +258,26 @@ public final class HeldLease implements ChainLease {
     }
 
     @Override
-    public int key() {
-        return (int) binding;
+    public int key(int generation) {
+        SideBindings known = generation < 0 ? sides : null;
+        return known != null ? known.key(generation) : (int) binding;
+    }
+
+    /// The key to all memory works on any queue pair of the session, and that of the lease words only on the active one.
+    @Override
+    public boolean hasSideKey(int generation) {
+        SideBindings known = sides;
+        return word == null ? binding >>> Integer.SIZE == 0 : known != null && known.has(generation);
+    }
+
+    @Override
+    public @Nullable SideBindings noteMissingKey(int usesMin) {
+        if (sides == null && word != null && ++usesWithoutSideKey >= usesMin) {
+            synchronized (this) {
+                sides = Objects.requireNonNullElseGet(sides, () -> new SideBindings(id));
+            }
+        }
+        return sides;
     }
 
     boolean isBehind(int generation) {
@@ -307,12 +330,13 @@ public final class HeldLease implements ChainLease {
     public boolean isUsableOn(int generation, long latestNodeNanos) {
         LeaseWord own = word;
         return own == null ? !ending.hasEnded()
-                : (int) (binding >>> Integer.SIZE) == generation && own.isUsable(latestNodeNanos);
+                : (generation < 0 ? hasSideKey(generation) : (int) (binding >>> Integer.SIZE) == generation)
+                        && own.isUsable(latestNodeNanos);
     }
 
     @Override
     public boolean isAheadOf(int generation) {
-        return word != null && !ending.hasEnded() && (int) (binding >>> Integer.SIZE) > generation;
+        return word != null && !ending.hasEnded() && generation > 0 && (int) (binding >>> Integer.SIZE) > generation;
     }
 
     @Override

@@ -18,7 +18,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.settings.LeaseEvents;
 import io.leasehold.lease.internal.time.SystemClock;
-import io.leasehold.rdma.QueuePairState;
 import io.leasehold.rdma.internal.shared.MountedLock;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.util.ArrayDeque;
@@ -220,17 +219,8 @@ public final class Recovery {
             spares.connectMissing();
         }
         DataPair pair = current;
-        if (pair == null) {
-            return;
-        }
-        if (!pair.isBroken()) {
-            if (pair.queuePair.state() == QueuePairState.ERR) {
-                path.breakPair(pair);
-            }
-        } else if (!pair.isDrained()
-                && SystemClock.NANOS.getAsLong() - pair.brokenAtNanos() > timeoutNanos / SILENCE_SHARE) {
-            pair.queuePair.close();
-            path.silence(pair);
+        if (pair != null) {
+            path.inspect(pair, timeoutNanos / SILENCE_SHARE);
         }
     }
 

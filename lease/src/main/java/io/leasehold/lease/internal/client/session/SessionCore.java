@@ -27,6 +27,7 @@ import io.leasehold.lease.internal.client.data.BatchPool;
 import io.leasehold.lease.internal.client.data.BatchScratch;
 import io.leasehold.lease.internal.client.data.ChainFailure;
 import io.leasehold.lease.internal.client.data.ChainPath;
+import io.leasehold.lease.internal.client.data.SidePairs;
 import io.leasehold.lease.internal.client.data.SingleOperations;
 import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
@@ -89,6 +90,7 @@ public final class SessionCore implements Informant {
     private final ControlChannel control;
     private final SessionCalls calls;
     private final ChainPath path;
+    private final SidePairs sidePairs;
     private final ChainFailure failure;
     private final SingleOperations operations;
     private final BatchPool batches;
@@ -127,7 +129,9 @@ public final class SessionCore implements Informant {
         calls = new SessionCalls(connector, state, callbacks, this::deadline);
         path = new ChainPath(connector.dataCompletions(), callbacks, state);
         failure = new ChainFailure(state);
-        operations = new SingleOperations(path, state, failure, callbacks, connector, options, timeoutNanos);
+        sidePairs = new SidePairs(path, connector, control, state, callbacks, options,
+                () -> end(End.UNREACHABLE, "a side queue pair broke, and the node did not confirm its end", null));
+        operations = new SingleOperations(path, sidePairs, state, failure, connector, options, timeoutNanos);
         batches = new BatchPool(connector, path, state, options.depth());
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);
@@ -230,6 +234,7 @@ public final class SessionCore implements Informant {
         batches.endOverdue(SystemClock.NANOS.getAsLong() - timeoutNanos);
         callbacks.runApart();
         recovery.inspect();
+        sidePairs.tick();
         leases.sweep();
     }
 
@@ -259,6 +264,7 @@ public final class SessionCore implements Informant {
                 calls.close();
                 control.close();
                 recovery.abort();
+                sidePairs.abort();
                 path.close();
                 leases.close(Loss.SESSION_LOST);
             } finally {
@@ -282,11 +288,13 @@ public final class SessionCore implements Informant {
         operations.shutWithin(timeoutNanos / CLOSE_SHARE);
         connector.stop();
         recovery.abort();
+        sidePairs.abort();
         if (reachable) {
             control.farewell(new Goodbye(), SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
         }
         control.close();
         recovery.close();
+        sidePairs.close();
         path.close();
         awaitFree(SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
         ended.giveNow();
@@ -318,7 +326,7 @@ public final class SessionCore implements Informant {
     private boolean free() {
         freeing.lock();
         try {
-            boolean busy = ending.get() > 0 || recovery.isBusy() || calls.isBusy();
+            boolean busy = ending.get() > 0 || recovery.isBusy() || sidePairs.isBusy() || calls.isBusy();
             if (!freed && operations.shut() && !busy && batches.close()) {
                 freed = true;
                 connector.close();
@@ -490,7 +498,7 @@ public final class SessionCore implements Informant {
     }
 
     public long roundTrips() {
-        return earlierRoundTrips + path.doorbells() + control.exchanges() + calls.started();
+        return earlierRoundTrips + path.doorbells() + sidePairs.doorbells() + control.exchanges() + calls.started();
     }
 
     /// The most leases that the node lets the session hold.
@@ -543,6 +551,10 @@ public final class SessionCore implements Informant {
 
     public ChainPath path() {
         return path;
+    }
+
+    public SidePairs sidePairs() {
+        return sidePairs;
     }
 
     public ChainFailure failure() {

@@ -2,7 +2,8 @@ package io.leasehold.lease.internal.node.fabric;
 
 import org.jspecify.annotations.Nullable;
 
-/// A session as a [Backing] sees it. Backings tell sessions apart by identity. Only the session's server thread calls it.
+/// A session as a [Backing] sees it. Backings tell sessions apart by identity, except that [Backing#open] and [Backing#close] ask only for
+/// the queue pair. Only the session's server thread calls it.
 public interface Grantee {
     /// The session's lease words.
     WordRow row();

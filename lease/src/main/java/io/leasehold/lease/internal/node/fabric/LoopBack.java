@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.function.BiConsumer;
 
 /// The node's device connected to itself: the way on which the node changes lease words.
 ///
@@ -114,26 +113,42 @@ public final class LoopBack implements Swapper, AutoCloseable {
 
     /// Swaps a word of the node's memory for a client, and returns the word before.
     public long compareAndSwap(MemorySegment word, long expected, long desired) {
-        return atomic(word,
-                (bell, region) -> batch.compareAndSwap(bell, answers, 0, region.address(), region.remoteKey(), expected, desired));
+        try (MemoryRegion region = register(word)) {
+            return compareAndSwap(region, 0, expected, desired);
+        }
     }
 
     /// Adds to a word of the node's memory for a client, and returns the word before.
     public long fetchAndAdd(MemorySegment word, long addend) {
-        return atomic(word, (bell, region) -> batch.fetchAndAdd(bell, answers, 0, region.address(), region.remoteKey(), addend));
+        try (MemoryRegion region = register(word)) {
+            return fetchAndAdd(region, 0, addend);
+        }
+    }
+
+    /// Registers memory for these atomics. The caller closes it.
+    MemoryRegion register(MemorySegment words) {
+        return domain.register(words, EnumSet.of(AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_ATOMIC));
+    }
+
+    long compareAndSwap(MemoryRegion region, long offset, long expected, long desired) {
+        long bell = ++doorbells << Integer.SIZE;
+        batch.compareAndSwap(bell, answers, 0, region.address() + offset, region.remoteKey(), expected, desired);
+        return atomic(bell);
+    }
+
+    long fetchAndAdd(MemoryRegion region, long offset, long addend) {
+        long bell = ++doorbells << Integer.SIZE;
+        batch.fetchAndAdd(bell, answers, 0, region.address() + offset, region.remoteKey(), addend);
+        return atomic(bell);
     }
 
     /// Unlike the swap of a lease word, it cannot be repeated.
-    private long atomic(MemorySegment word, BiConsumer<Long, MemoryRegion> request) {
-        try (MemoryRegion region = domain.register(word, EnumSet.of(AccessFlag.LOCAL_WRITE, AccessFlag.REMOTE_ATOMIC))) {
-            long bell = ++doorbells << Integer.SIZE;
-            request.accept(bell, region);
-            if (batch.post() == PostStatus.POSTED && awaitLast(bell, 0) == 1) {
-                return answers.memory().get(JAVA_LONG, 0);
-            }
-            reconnect();
-            throw OutcomeUnknownException.of("the node's device did not complete the atomic", null);
+    private long atomic(long bell) {
+        if (batch.post() == PostStatus.POSTED && awaitLast(bell, 0) == 1) {
+            return answers.memory().get(JAVA_LONG, 0);
         }
+        reconnect();
+        throw OutcomeUnknownException.of("the node's device did not complete the atomic", null);
     }
 
     /// @return how many were carried out, from the first on; the one after them is in doubt

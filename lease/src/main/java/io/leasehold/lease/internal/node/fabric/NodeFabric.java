@@ -51,6 +51,7 @@ public final class NodeFabric implements AutoCloseable {
     private final LoopBack loopBack;
     private final MemorySegment memory;
     private final LeaseBacking backing;
+    private final SideLimits sideLimits;
     private final List<FabricPart> parts = new ArrayList<>();
     private final int connectionsMax;
     private final int delegatesMax;
@@ -80,6 +81,7 @@ public final class NodeFabric implements AutoCloseable {
         Arena arena = Arena.ofShared();
         memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);
         backing = choose(options);
+        sideLimits = new SideLimits(device, options, backing);
         openParts(options, limits, arena);
     }
 
@@ -116,7 +118,8 @@ public final class NodeFabric implements AutoCloseable {
             registered.forEach(Runnable::run);
             arena.close();
         });
-        WindowMemory windows = backing == LeaseBacking.WINDOW ? new WindowMemory(device, options, memory, limits.threads()) : null;
+        WindowMemory windows =
+                backing == LeaseBacking.WINDOW ? new WindowMemory(device, options, memory, limits.threads(), sideLimits.keysMax) : null;
         if (windows != null) {
             registered.add(windows::close);
         }
@@ -165,6 +168,10 @@ public final class NodeFabric implements AutoCloseable {
         return listener;
     }
 
+    public SideLimits sideLimits() {
+        return sideLimits;
+    }
+
     public LoopBack loopBack() {
         return loopBack;
     }
@@ -193,7 +200,7 @@ public final class NodeFabric implements AutoCloseable {
     /// The atomics for threads other than the control thread, which makes them on the first call.
     public Atomics atomics() {
         if (atomics == null) {
-            atomics = isSoftware() ? new Atomics.OfProcessor(memory) : new CardAtomics(open(new LoopBack(device)), memory);
+            atomics = isSoftware() ? new Atomics.OfProcessor(memory) : open(new CardAtomics(open(new LoopBack(device)), memory));
         }
         return atomics;
     }

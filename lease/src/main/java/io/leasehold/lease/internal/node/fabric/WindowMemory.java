@@ -17,7 +17,7 @@ final class WindowMemory implements AutoCloseable {
     final @Nullable MemoryRegion unprotected;
     final WindowPool windows;
 
-    WindowMemory(RdmaDevice device, NodeOptions options, MemorySegment memory, int threads) {
+    WindowMemory(RdmaDevice device, NodeOptions options, MemorySegment memory, int threads, int sideKeysMax) {
         ProtectionDomain bare = device.allocateProtectionDomain();
         domain = new DataDomain(bare);
         try {
@@ -33,7 +33,7 @@ final class WindowMemory implements AutoCloseable {
             domain.leave();
             throw e;
         }
-        windows = new WindowPool(bare, options.maxLeases() + options.maxSessions(), threads);
+        windows = new WindowPool(bare, options.maxLeases() + options.maxSessions() + sideKeysMax, threads);
     }
 
     MemoryRegion register(MemorySegment memory, AccessFlag first, AccessFlag... rest) {

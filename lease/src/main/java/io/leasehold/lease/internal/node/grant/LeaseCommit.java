@@ -217,6 +217,9 @@ public final class LeaseCommit {
             Move move = moves.get(i);
             NodeLease lease = move.lease();
             Opening opening = lease.opening;
+            if (move.kind == Kind.END && !move.survived) {
+                lease.session.sideKeys.close(lease);
+            }
             if (opening != null && move.kind == Kind.END && !move.survived) {
                 if (lease.isRevoked && !lease.session.ended && opening.isOpen()) {
                     lease.session.revokedKeys.add(opening.key(), lease.deadlineNanos(lease.units));
@@ -312,6 +315,9 @@ public final class LeaseCommit {
             return false;
         }
         lease.opening = null;
+        if (!lease.session.sideKeys.release(lease)) {
+            return false;
+        }
         if (isScribbled) {
             lease.session.row.abandon();
         } else {

@@ -4,9 +4,11 @@ import io.leasehold.lease.internal.node.fabric.DataPath;
 import io.leasehold.lease.internal.node.fabric.Grantee;
 import io.leasehold.lease.internal.node.fabric.Opening;
 import io.leasehold.lease.internal.node.fabric.RevokedKeys;
+import io.leasehold.lease.internal.node.fabric.SideLimits;
 import io.leasehold.lease.internal.node.fabric.WordRow;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
@@ -53,8 +55,9 @@ public final class NodeSession implements Grantee {
     /// Whether it has taken the key to all memory.
     public boolean isUnprotected;
 
-    /// Its data queue pairs by index.
-    public final @Nullable DataPath[] paths = new DataPath[PATHS_MAX];
+    /// Its data queue pairs by index, and from [#PATHS_MAX] on its side queue pairs.
+    public final @Nullable DataPath[] paths = new DataPath[PATHS_MAX + ConnectionHello.SIDES_MAX];
+    public final SideKeys sideKeys;
     /// How often it may connect another.
     public final Pace connecting;
     /// How many that it had are being closed; see `Closer`.
@@ -86,7 +89,7 @@ public final class NodeSession implements Grantee {
     }
 
     public NodeSession(UUID id, String principal, Account account, LeaseShard partition, WordRow row, LongSupplier clock,
-            Consumer<NodeSession> termOver) {
+            SideLimits sideLimits, Consumer<NodeSession> termOver) {
         this.id = id;
         this.principal = principal;
         this.account = account;
@@ -94,6 +97,7 @@ public final class NodeSession implements Grantee {
         this.row = row;
         connecting = new Pace(PATH_INTERVAL_NANOS, PATHS_MAX, clock.getAsLong());
         revokedKeys = new RevokedKeys(clock);
+        sideKeys = new SideKeys(this, sideLimits.keys);
         term = new Timer<>(() -> termOver.accept(this));
     }
 

@@ -1,0 +1,154 @@
+package io.leasehold.lease.internal.client.data;
+
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.client.control.CallbackQueue;
+import io.leasehold.lease.internal.client.control.Connector;
+import io.leasehold.lease.internal.client.control.ControlChannel;
+import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.data.WorkChain.Fault;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.time.SystemClock;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the chains that their threads wait for, and spreads them over further queue pairs when they keep meeting on one. Thread-safe.
+///
+/// A side queue pair has a completion queue of its own, and a key of its own for each lease that is used often on it. It is only a
+/// shortcut: whatever it cannot take or finish goes to the main [ChainPath], so only that one recovers.
+public final class SidePairs {
+    /// A chain looks for another pair when it has met others so often.
+    private static final int COLLISIONS = 16;
+    /// So many uses are worth a key for a lease, and so many in a tick a connection.
+    private static final int USES_MIN = 256;
+    /// 2^32 divided by the golden ratio.
+    private static final int SPREAD = 0x9e3779b9;
+
+    private final ChainPath main;
+    private final ChainWaiter waiter;
+    private final Connector connector;
+    private final Runnable endSession;
+    /// A hostile fabric is there to bring out rare cases, so its sessions use side queue pairs at once, and on every link.
+    private final boolean isEager;
+    private final int usesMin;
+    private final List<SidePair> sides;
+
+    /// Creates them, unconnected.
+    ///
+    /// @param endSession ends the session as unreachable
+    public SidePairs(ChainPath main, Connector connector, ControlChannel control, SessionState state, CallbackQueue callbacks,
+            SessionOptions options, Runnable endSession) {
+        this.main = main;
+        this.connector = connector;
+        this.endSession = endSession;
+        long timeoutNanos = SystemClock.nanosOf(options.requestTimeout());
+        waiter = new ChainWaiter(main, callbacks, timeoutNanos, this::onTheWay);
+        isEager = !options.device().hostility().isNone();
+        usesMin = isEager ? 1 : USES_MIN;
+        SidePair.Parts parts = new SidePair.Parts(main, connector, control, state, callbacks, timeoutNanos, this::onTheWay);
+        int count = isEager ? 2 : Math.min(ConnectionHello.SIDES_MAX, Runtime.getRuntime().availableProcessors());
+        sides = IntStream.range(0, count).mapToObj(index -> new SidePair(index, parts, usesMin)).toList();
+    }
+
+    private int onTheWay() {
+        int count = main.onTheWay();
+        for (int i = 0; i < sides.size(); i++) {
+            count += sides.get(i).onTheWay();
+        }
+        return count;
+    }
+
+    /// Waits for chains of the main path.
+    public ChainWaiter waiter() {
+        return waiter;
+    }
+
+    /// Posts a chain in state READY, and waits as [ChainWaiter#await] does.
+    public boolean run(WorkChain chain) {
+        if (chain.side < 0) {
+            avoidCollisions(chain, main);
+            return runOnMain(chain);
+        }
+        SidePair side = sides.get(chain.side);
+        SidePair.Line line = lineFor(chain, side);
+        if (line == null) {
+            return runOnMain(chain);
+        }
+        avoidCollisions(chain, line.path());
+        return line.path().tryPost(chain, line.pair()) ? finish(chain, side, line) : runOnMain(chain);
+    }
+
+    private boolean runOnMain(WorkChain chain) {
+        main.submit(chain);
+        return chain.hasEnded() || waiter.await(chain);
+    }
+
+    private void avoidCollisions(WorkChain chain, ChainPath path) {
+        if (path.onTheWay() > 0 && (++chain.collisions % COLLISIONS == 0 || isEager) && mayHaveSides()) {
+            chain.side = ((chain.collisions + chain.number) * SPREAD >>> Short.SIZE) % (sides.size() + 1) - 1;
+        }
+    }
+
+    /// Over TCP the threads of one queue pair share their system calls.
+    private boolean mayHaveSides() {
+        return connector.isOffered(Feature.SIDE_PAIRS) && (isEager || !connector.isOverTcp());
+    }
+
+    /// Returns the connection if it can take the chain now, and otherwise sees to it that it can take later ones.
+    private SidePair.@Nullable Line lineFor(WorkChain chain, SidePair side) {
+        if (!main.mayBeOvertaken()) {
+            return null;
+        }
+        SidePair.Line line = side.line();
+        ChainLease lacking = chain.lackingSideKey(line == null ? SideBindings.NO_PAIR : line.pair().generation);
+        SideBindings wanted = lacking == null ? null : lacking.noteMissingKey(usesMin);
+        if (line == null && (lacking == null || wanted != null)) {
+            side.noteDemand();
+        } else if (line != null && wanted != null) {
+            side.askForKey(line, wanted);
+        }
+        return lacking == null ? line : null;
+    }
+
+    private boolean finish(WorkChain chain, SidePair side, SidePair.Line line) {
+        long startNanos = chain.hasEnded() ? 0 : SystemClock.NANOS.getAsLong();
+        boolean hasEnded = chain.hasEnded() || line.waiter().await(chain);
+        // The node must not execute a change in doubt after the caller's next operation, or after its repetition.
+        if ((!hasEnded || chain.changeInDoubt() >= 0) && !side.awaitFence(line)) {
+            endSession.run();
+            return hasEnded;
+        }
+        if (!hasEnded || chain.fault != Fault.UNREACHABLE || chain.givenUp) {
+            return hasEnded;
+        }
+        chain.startNanos = startNanos;
+        chain.prepareState(WorkChain.READY);
+        return runOnMain(chain);
+    }
+
+    /// Looks after the connections, on the session's timer.
+    public void tick() {
+        sides.forEach(SidePair::tick);
+    }
+
+    /// How many doorbells the side queue pairs have rung.
+    public long doorbells() {
+        return sides.stream().mapToLong(SidePair::doorbells).sum();
+    }
+
+    /// Has all that is on the way end.
+    public void abort() {
+        sides.forEach(SidePair::abort);
+    }
+
+    /// Closes all queue pairs, and connects no more.
+    public void close() {
+        sides.forEach(SidePair::close);
+    }
+
+    /// Whether one may still use the session's device.
+    public boolean isBusy() {
+        return sides.stream().anyMatch(SidePair::isBusy);
+    }
+}
