@@ -87,7 +87,7 @@ class SidePairsTest {
         assertThat(sideDoorbells()).as("of a single thread").isZero();
 
         AtomicLong added = new AtomicLong(5000);
-        work(moreSideDoorbells(20_000), _ -> {
+        work(moreSideDoorbells(5000), _ -> {
             words.fetchAndAdd(0, 1);
             added.incrementAndGet();
         });
@@ -104,7 +104,7 @@ class SidePairsTest {
     void aLeaseThatTheNodeHasEndedWorksOnNoQueuePair_andTheOthersGoOn() {
         start(DeviceOptions.soft());
         Lease doomed = lease("doomed");
-        work(moreSideDoorbells(20_000), _ -> doomed.fetchAndAdd(0, 1));
+        work(moreSideDoorbells(5000), _ -> doomed.fetchAndAdd(0, 1));
         try (Session other = Session.connect(node.address(), SessionOptions.defaults())) {
             other.freeNamed("doomed");
         }

@@ -175,6 +175,10 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
         return link == Link.TCP;
     }
 
+    public boolean isOverSharedMemory() {
+        return link == Link.SHARED_MEMORY;
+    }
+
     /// Connects the data queue pair `index`; the node knows the session.
     ///
     /// @throws RdmaException if there is no connection by `deadlineNanos`, or [#stop()] was called

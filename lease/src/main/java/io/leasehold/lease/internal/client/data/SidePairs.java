@@ -18,8 +18,12 @@ import org.jspecify.annotations.Nullable;
 /// A side queue pair has a completion queue of its own, and a key of its own for each lease that is used often on it. It is only a
 /// shortcut: whatever it cannot take or finish goes to the main [ChainPath], so only that one recovers.
 public final class SidePairs {
-    /// A chain looks for another pair when it has met others so often.
-    private static final int COLLISIONS = 16;
+    /// A collision counts so much, and a post without one takes 1 off. So the session's own extensions drive no chain away.
+    private static final int COLLISION_SCORE = 8;
+    private static final int SCORE_MAX = 128;
+    /// A chain on a side queue pair looks for other threads once in so many posts, and returns when it has been alone for so many.
+    private static final int POSTS_PER_LOOK = 64;
+    private static final int LONELY_POSTS_MAX = 32 * POSTS_PER_LOOK;
     /// So many uses are worth a key for a lease, and so many in a tick a connection.
     private static final int USES_MIN = 256;
     /// 2^32 divided by the golden ratio.
@@ -71,6 +75,7 @@ public final class SidePairs {
             return runOnMain(chain);
         }
         SidePair side = sides.get(chain.side);
+        returnIfAlone(chain);
         SidePair.Line line = lineFor(chain, side);
         if (line == null) {
             return runOnMain(chain);
@@ -85,14 +90,32 @@ public final class SidePairs {
     }
 
     private void avoidCollisions(WorkChain chain, ChainPath path) {
-        if (path.onTheWay() > 0 && (++chain.collisions % COLLISIONS == 0 || isEager) && mayHaveSides()) {
-            chain.side = ((chain.collisions + chain.number) * SPREAD >>> Short.SIZE) % (sides.size() + 1) - 1;
+        if (path.onTheWay() == 0) {
+            chain.score = Math.max(0, chain.score - 1);
+            return;
+        }
+        chain.score += COLLISION_SCORE;
+        if (chain.score >= SCORE_MAX || isEager) {
+            chain.score = 0;
+            chain.lonelyPosts = 0;
+            chain.side = mayHaveSides() ? ((++chain.moves + chain.number) * SPREAD >>> Short.SIZE) % (sides.size() + 1) - 1 : -1;
         }
     }
 
-    /// Over TCP the threads of one queue pair share their system calls.
+    /// A single thread is faster on one queue pair, since its short leases have keys only for the main one.
+    private void returnIfAlone(WorkChain chain) {
+        if (++chain.lonelyPosts % POSTS_PER_LOOK == 0 && onTheWay() > 0) {
+            chain.lonelyPosts = 0;
+        } else if (chain.lonelyPosts == LONELY_POSTS_MAX) {
+            chain.side = -1;
+        }
+    }
+
+    /// Threads that share a queue pair also share its system calls. That counts for more over TCP, and over shared memory when they are
+    /// more than the cores.
     private boolean mayHaveSides() {
-        return connector.isOffered(Feature.SIDE_PAIRS) && (isEager || !connector.isOverTcp());
+        return connector.isOffered(Feature.SIDE_PAIRS)
+                && (isEager || (!connector.isOverTcp() && (!connector.isOverSharedMemory() || onTheWay() < sides.size())));
     }
 
     /// Returns the connection if it can take the chain now, and otherwise sees to it that it can take later ones.

@@ -101,7 +101,9 @@ public final class WorkChain {
     private final @Nullable DataPair[] batchPairs = new DataPair[2];
     /// Which of the [SidePairs] it prefers; negative for none. A chain stays with the thread that used it last, as a rule.
     int side = -1;
-    int collisions;
+    int score;
+    int moves;
+    int lonelyPosts;
     /// Whether its poster goes on meanwhile, so that later chains must not overtake it.
     boolean isUnawaited;
 
