@@ -21,6 +21,7 @@ final class ProtectionCommandTest {
             assertThat(written).contains("map/64 in flight/A/uniform/64 B," + subject + ",ops/s,1,")
                     .contains("map/64 in flight/D/latest/64 B," + subject + ",ops/s,1,");
         }
+        assertThat(written).contains("tenants/32 in flight/reads,none,ops/s,1,", "tenants/32 in flight/half updates,on windows,ops/s,1,");
         for (String subject : new String[] {"lease", "lease on a region", "bare registration"}) {
             assertThat(written).contains("lease/control/grant + relinquish," + subject + ",ops/s,1,")
                     .contains("lease/control/grant + relinquish, batches of 64," + subject + ",ops/s,1,");

@@ -21,6 +21,7 @@ import io.leasehold.benchmarks.worker.RunBareRequests;
 import io.leasehold.benchmarks.worker.RunLeases;
 import io.leasehold.benchmarks.worker.RunRegistrations;
 import io.leasehold.benchmarks.worker.RunRing;
+import io.leasehold.benchmarks.worker.RunTenants;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.Workload;
@@ -43,7 +44,8 @@ import picocli.CommandLine.Option;
 /// What protection costs.
 @Command(name = "protection", mixinStandardHelpOptions = true,
         description = "what leases cost: none, on structures, on blocks, on windows or on regions; READs beside bare rings; grants "
-                + "beside registration; a message for each operation instead; two serverless applications; and queries")
+                + "beside registration; a message for each operation instead; two serverless applications; queries; and the tenants of "
+                + "Patronus's hash table")
 public final class ProtectionCommand implements Callable<Integer> {
     private static final String RING = "bare ring";
     private static final String LEASE = "lease";
@@ -57,6 +59,7 @@ public final class ProtectionCommand implements Callable<Integer> {
     private static final int ROUNDS = 20;
     private static final long LOADER_MEGABYTES = 1024;
     private static final long MEGABYTES_WITHOUT_MAPS = 16;
+    private static final long TENANTS_MEGABYTES = 320;
     private static final List<LeaseWork> TRANSFERS = List.of(LeaseWork.READ, LeaseWork.READS_64);
     private static final List<LeaseWork> LEASES = List.of(LeaseWork.READ, LeaseWork.READS_64, LeaseWork.COMPARE_AND_SWAP,
             LeaseWork.EXTEND, LeaseWork.GRANT, LeaseWork.GRANT_CARRYING, LeaseWork.GRANTS_64);
@@ -79,7 +82,9 @@ public final class ProtectionCommand implements Callable<Integer> {
         /// Maps behind a message for each operation.
         RPC,
         /// The serverless applications and the queries over records, without leases, on windows, on regions and by calls.
-        APPLICATIONS
+        APPLICATIONS,
+        /// Patronus's configuration of its hash table, without leases and on windows.
+        TENANTS
     }
 
     @Option(names = "--parts", split = ",", paramLabel = "PART", description = "${COMPLETION-CANDIDATES} (default: all)")
@@ -138,6 +143,9 @@ public final class ProtectionCommand implements Callable<Integer> {
         if (parts.contains(Part.APPLICATIONS)) {
             trials.addAll(ApplicationTrials.of(setup, subject(Protection.NONE), link));
         }
+        if (parts.contains(Part.TENANTS)) {
+            addTenants(setup, trials);
+        }
         return trials.stream().map(trial -> trial.inStage(stage(trial.cell()))).toList();
     }
 
@@ -145,6 +153,21 @@ public final class ProtectionCommand implements Callable<Integer> {
     /// the maps come last, one length of values after the other.
     private int stage(Cell cell) {
         return workloads.values().stream().filter(bytes -> cell.parts().contains(bytes + " B")).findAny().orElse(0);
+    }
+
+    private static Cell tenants(boolean writes) {
+        return Cell.of("tenants", "32 in flight", writes ? "half updates" : "reads");
+    }
+
+    private void addTenants(RunOptions.Setup setup, List<Trial> trials) throws Exception {
+        NodeServer node = setup.resources().add(NodeServer.startForBlocks(setup.servers(), TENANTS_MEGABYTES));
+        for (boolean isProtected : List.of(false, true)) {
+            Worker worker = setup.worker("tenants-" + isProtected, node.connector(link, Protection.STRUCTURE, 0));
+            for (boolean writes : List.of(false, true)) {
+                trials.add(new Trial(isProtected ? ApplicationTrials.ON_WINDOWS : subject(Protection.NONE), tenants(writes),
+                        (nanos, sink) -> worker.perform(new RunTenants(isProtected, writes, nanos)).report(true, sink)));
+            }
+        }
     }
 
     private void addRegions(RunOptions.Setup setup, long megabytes, List<Trial> trials) throws Exception {
@@ -234,6 +257,8 @@ public final class ProtectionCommand implements Callable<Integer> {
                         cell -> results.advantage(subject(Protection.STRUCTURE), none, cell, Metric.RATE)),
                 Bar.atLeast("BLOCK to NONE, the same: at least 0.5 (goal 0.723)", 0.5, large,
                         cell -> results.advantage(subject(Protection.BLOCK), none, cell, Metric.RATE)),
+                Bar.atLeast("Patronus's configuration to no protection: at least 0.723", 0.723, List.of(tenants(false), tenants(true)),
+                        cell -> results.advantage(ApplicationTrials.ON_WINDOWS, none, cell, Metric.RATE)),
                 Bar.atLeast("payroll on windows to no protection: at least 0.5 (goal 0.723)", 0.5, List.of(payroll),
                         cell -> results.advantage(ApplicationTrials.ON_WINDOWS, none, cell, Metric.RATE)),
                 Bar.told("the same with a request for each grant and each release", payroll,
