@@ -98,7 +98,7 @@ public final class SidePairs {
         if (chain.score >= SCORE_MAX || isEager) {
             chain.score = 0;
             chain.lonelyPosts = 0;
-            chain.side = mayHaveSides() ? ((++chain.moves + chain.number) * SPREAD >>> Short.SIZE) % (sides.size() + 1) - 1 : -1;
+            chain.side = mayHaveSides() ? (((++chain.moves + chain.number) * SPREAD) >>> Short.SIZE) % (sides.size() + 1) - 1 : -1;
         }
     }
 

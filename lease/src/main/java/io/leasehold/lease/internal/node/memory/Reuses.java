@@ -17,7 +17,7 @@ final class Reuses {
     private volatile long time;
 
     private static int stripe(long offset) {
-        return (int) (offset * SPREAD >>> Long.SIZE - STRIPE_BITS);
+        return (int) ((offset * SPREAD) >>> (Long.SIZE - STRIPE_BITS));
     }
 
     /// The engine has unlinked a block, and may write to it from now on.
