@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Hostility;
 import io.leasehold.rdma.Link;
+import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.ResourceCounts;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.lang.foreign.MemorySegment;
@@ -13,6 +15,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -22,6 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The busy threads of a session get queue pairs of their own, and lose no guarantee by that.
@@ -29,15 +35,23 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SidePairsTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int THREADS = 4;
+    private static final int SESSIONS = 8;
+    private static final int LEASES = 64;
 
     private MemoryNode node;
+    private RdmaDevice client;
     private Session session;
     private Lease words;
 
     private void start(DeviceOptions device) {
-        NodeOptions options = NodeOptions.ofMemory(4 << 20).withTerms(Duration.ofHours(1), LONG);
-        node = MemoryNode.start(options.withDevice(device.withMaxWindows(options.device().maxWindows())));
-        session = Session.connect(node.address(), SessionOptions.defaults().withDevice(device).withTimeouts(LONG, LONG));
+        start(device, 1 << 17);
+    }
+
+    private void start(DeviceOptions device, int windows) {
+        node = MemoryNode.start(NodeOptions.ofMemory(4 << 20).withTerms(Duration.ofHours(1), LONG).withLimits(SESSIONS, LEASES, LEASES)
+                .withDevice(device.withMaxWindows(windows)));
+        client = RdmaDevice.open(device);
+        session = Session.connect(client, node.address(), SessionOptions.defaults().withDevice(device).withTimeouts(LONG, LONG));
         words = lease("words");
     }
 
@@ -50,6 +64,8 @@ class SidePairsTest {
     void close() {
         session.close();
         node.close();
+        Await.until(LONG, "the client's device holds nothing", () -> client.resources().equals(ResourceCounts.NONE));
+        client.close();
     }
 
     /// Has each thread take steps until `isEnough` holds, or one of them fails.
@@ -98,6 +114,56 @@ class SidePairsTest {
         work(moreSideDoorbells(1000), _ -> words.fetchAndAdd(0, 1));
         session.close();
         Await.until(LONG, "nothing is left", () -> node.counts().keysInUse() == 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LOCAL", "SHARED_MEMORY"})
+    void aNodeWithoutRoomForSideQueuePairsServesAllThreads(Link link) {
+        start(DeviceOptions.soft().withLinks(link), SESSIONS + LEASES);
+        AtomicLong added = new AtomicLong();
+
+        work(() -> added.get() > 200_000, _ -> {
+            words.fetchAndAdd(0, 1);
+            added.incrementAndGet();
+        });
+
+        assertThat(words.fetchAndAdd(0, 0)).isEqualTo(added.get());
+        assertThat(sideDoorbells()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LOCAL, true", "LOCAL, false", "SHARED_MEMORY, true", "SHARED_MEMORY, false"})
+    void whenAnEndClosesUnderLoad_eachThreadIsTold(Link link, boolean isNode) {
+        start(DeviceOptions.soft().withLinks(link));
+        BooleanSupplier isBusy = moreSideDoorbells(5000);
+        Set<Integer> told = ConcurrentHashMap.newKeySet();
+        CompletableFuture<Void> closing = CompletableFuture.runAsync(() -> {
+            Await.until(LONG, "side queue pairs are in use", isBusy);
+            (isNode ? (Runnable) node::close : (Runnable) session::close).run();
+        }, Thread.ofPlatform()::start);
+
+        work(() -> told.size() == THREADS, thread -> {
+            Throwable failure = catchThrowable(() -> words.fetchAndAdd(0, 1));
+            if (failure != null) {
+                assertThat(failure).isInstanceOfAny(LeaseException.class, IllegalStateException.class);
+                told.add(thread);
+            }
+        });
+
+        closing.join();
+    }
+
+    @Test
+    void threadsThatLiveForOneOperationTakeNoQueuePairEach() {
+        start(DeviceOptions.soft());
+        int pairs = client.resources().queuePairs() + SessionOptions.defaults().spareQueuePairs();
+
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            IntStream.range(0, 50_000).forEach(_ -> threads.execute(() -> words.fetchAndAdd(0, 1)));
+        }
+
+        assertThat(words.fetchAndAdd(0, 0)).isEqualTo(50_000);
+        assertThat(client.resources().queuePairs()).isLessThanOrEqualTo(pairs + Runtime.getRuntime().availableProcessors());
     }
 
     @Test
