@@ -8,7 +8,6 @@ import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.SideKey;
-import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
@@ -19,6 +18,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps one index of the [SidePairs] connected for as long as chains want it. Thread-safe.
@@ -51,7 +51,7 @@ final class SidePair {
     ///
     /// @param timeoutNanos how long an operation may take
     record Parts(ChainPath main, Connector connector, ControlChannel control, SessionState state, CallbackQueue callbacks,
-            long timeoutNanos, IntSupplier onTheWay) {
+            LongSupplier clock, long timeoutNanos, IntSupplier onTheWay) {
     }
 
     /// What outlasts a connection.
@@ -94,7 +94,7 @@ final class SidePair {
     }
 
     private long deadline() {
-        return SystemClock.NANOS.getAsLong() + parts.timeoutNanos / FENCE_SHARE;
+        return parts.clock.getAsLong() + parts.timeoutNanos / FENCE_SHARE;
     }
 
     private void connect() {

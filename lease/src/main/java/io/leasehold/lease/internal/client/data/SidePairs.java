@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ public final class SidePairs {
     private final ChainPath main;
     private final ChainWaiter waiter;
     private final Connector connector;
+    private final LongSupplier clock;
     private final Runnable endSession;
     /// A hostile fabric is there to bring out rare cases, so its sessions use side queue pairs at once, and on every link.
     private final boolean isEager;
@@ -42,7 +44,8 @@ public final class SidePairs {
     ///
     /// @param endSession ends the session as unreachable
     public SidePairs(ChainPath main, Connector connector, ControlChannel control, SessionState state, CallbackQueue callbacks,
-            SessionOptions options, Runnable endSession) {
+            SessionOptions options, LongSupplier clock, Runnable endSession) {
+        this.clock = clock;
         this.main = main;
         this.connector = connector;
         this.endSession = endSession;
@@ -50,7 +53,7 @@ public final class SidePairs {
         waiter = new ChainWaiter(main, callbacks, timeoutNanos, this::onTheWay);
         isEager = !options.device().hostility().isNone();
         usesMin = isEager ? 1 : USES_MIN;
-        SidePair.Parts parts = new SidePair.Parts(main, connector, control, state, callbacks, timeoutNanos, this::onTheWay);
+        SidePair.Parts parts = new SidePair.Parts(main, connector, control, state, callbacks, clock, timeoutNanos, this::onTheWay);
         int count = isEager ? 2 : Math.min(ConnectionHello.SIDES_MAX, Runtime.getRuntime().availableProcessors());
         sides = IntStream.range(0, count).mapToObj(index -> new SidePair(index, parts, usesMin)).toList();
     }
@@ -135,7 +138,7 @@ public final class SidePairs {
     }
 
     private boolean finish(WorkChain chain, SidePair side, SidePair.Line line) {
-        long startNanos = chain.hasEnded() ? 0 : SystemClock.NANOS.getAsLong();
+        long startNanos = chain.hasEnded() ? 0 : clock.getAsLong();
         boolean hasEnded = chain.hasEnded() || line.waiter().await(chain);
         // The node must not execute a change in doubt after the caller's next operation, or after its repetition.
         if ((!hasEnded || chain.changeInDoubt() >= 0) && !side.awaitFence(line)) {

@@ -129,7 +129,7 @@ public final class SessionCore implements Informant {
         calls = new SessionCalls(connector, state, callbacks, this::deadline);
         path = new ChainPath(connector.dataCompletions(), callbacks, state);
         failure = new ChainFailure(state);
-        sidePairs = new SidePairs(path, connector, control, state, callbacks, options,
+        sidePairs = new SidePairs(path, connector, control, state, callbacks, options, SystemClock.NANOS,
                 () -> end(End.UNREACHABLE, "a side queue pair broke, and the node did not confirm its end", null));
         operations = new SingleOperations(path, sidePairs, state, failure, connector, options, timeoutNanos);
         batches = new BatchPool(connector, path, state, options.depth());
