@@ -58,8 +58,9 @@ public final class Rewriter implements ClassFileTransformer {
             "io/leasehold/lease/internal/client/control/SessionTimer.BEATS",
             "io/leasehold/structures/internal/client/async/HandleTimer.TASKS",
             "io/leasehold/structures/internal/client/async/HoldTimer.TASKS",
-            "io/leasehold/structures/internal/client/lock/LeasedLockHold.MOVERS",
-            THREADS + ".UPKEEP", THREADS + ".WAITERS", THREADS + ".LISTENERS", THREADS + ".CALLBACKS");
+            "io/leasehold/structures/internal/client/lock/LeasedLockHold.MOVERS");
+    /// So is each pool of [#THREADS]. A shared one would give jobs to the threads of a dead process.
+    private static final String WORKERS = "Lio/leasehold/rdma/internal/shared/Workers;";
 
     private static volatile @Nullable Instrumentation instrumentation;
     private static volatile @Nullable PlantedFault planted;
@@ -184,7 +185,8 @@ public final class Rewriter implements ClassFileTransformer {
     }
 
     private static boolean isOwned(MemberRefEntry member) {
-        return OWNED.contains(member.owner().asInternalName() + "." + member.name().stringValue());
+        String owner = member.owner().asInternalName();
+        return OWNED.contains(owner + "." + member.name().stringValue()) || (owner.equals(THREADS) && member.type().equalsString(WORKERS));
     }
 
     private static void redirect(String clock, CodeBuilder code, CodeElement element) {
