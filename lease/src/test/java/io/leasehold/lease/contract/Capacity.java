@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.WordBits;
 import io.leasehold.rdma.AccessFlag;
+import io.leasehold.rdma.DeviceAttributes;
 import io.leasehold.rdma.MemoryRegion;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaError;
@@ -128,7 +129,12 @@ final class Capacity implements LeaseProperty<List<Capacity.Step>> {
     /// words have both rights, those in question one.
     private static RdmaDevice withFewRegions(RdmaDevice device) {
         AtomicInteger used = new AtomicInteger();
-        return AlteredDevice.withRegistering(device, (domain, memory, access) -> {
+        // The node plans the keys of side queue pairs by what its device reports.
+        RdmaDevice honest = AlteredDevice.withAttributes(device, all -> new DeviceAttributes(all.provider(), all.name(), all.windowTypes(),
+                all.windowBoundsEnforced(), all.maxQueuePairs(), all.maxCompletionQueues(), all.maxCompletionEntries(), 2 * WINDOWS_MAX,
+                all.maxWindows(), all.maxWorkRequests(), all.maxReadAtomic(), all.maxInlineBytes(), all.maxMessageBytes(),
+                all.maxPrivateDataBytes(), all.maxWindowBytes()));
+        return AlteredDevice.withRegistering(honest, (domain, memory, access) -> {
             if (access.contains(AccessFlag.REMOTE_READ) == access.contains(AccessFlag.REMOTE_ATOMIC)) {
                 return domain.register(memory, access);
             }
