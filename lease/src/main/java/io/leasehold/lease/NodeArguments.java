@@ -64,7 +64,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
                 case "--host" -> address = HostPort.parse(value(option, rest));
                 case "--port" -> port = number(option, value(option, rest), PORT_MAX);
                 case "--cluster" -> cluster = value(option, rest);
-                case "--node" -> node = number(option, value(option, rest), NODE_MAX);
+                case "--node" -> node = nodeNumber(value(option, rest));
                 case "--data" -> data = Path.of(value(option, rest));
                 case "--members" -> members = members(value(option, rest));
                 case "--until-stdin-closes" -> untilStdinCloses = true;
@@ -92,7 +92,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             case DEVICE -> device(flag.option(), value);
             case HOST, ADVERTISE -> HostPort.parse(value);
             case PORT -> number(flag.option(), value, PORT_MAX);
-            case NODE -> number(flag.option(), value, NODE_MAX);
+            case NODE -> nodeNumber(value);
             case MEMBERS -> members(value);
             case MAX_SESSIONS, MAX_LEASES, MAX_LEASES_PER_SESSION -> NodeSetup.count(value);
             case MAX_TERM, SESSION_TERM -> TimeSpan.parse(value);
@@ -178,6 +178,11 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(option + " " + e.getMessage(), e);
         }
+    }
+
+    /// A StatefulSet tells a pod its number only by its name.
+    private static int nodeNumber(String text) {
+        return number("--node", text.replaceFirst("^[a-z][a-z0-9.-]*-(?=\\d+$)", ""), NODE_MAX);
     }
 
     private static int number(String option, String text, int max) {

@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.settings.Hangup;
 import io.leasehold.lease.internal.settings.Headroom;
+import io.leasehold.lease.internal.settings.NodeEnvironment;
 import io.leasehold.lease.internal.settings.NodeFlag;
 import io.leasehold.lease.internal.settings.NodeSize;
 import io.leasehold.lease.internal.settings.OutOfMemoryExit;
@@ -64,7 +65,10 @@ public final class NodeMain {
         }));
         int status = 1;
         try {
-            status = run(List.of(arguments), System.in, System.out, System.err, asked);
+            status = run(NodeEnvironment.before(List.of(arguments), System.getenv()), System.in, System.out, System.err, asked);
+        } catch (IllegalArgumentException e) {
+            System.err.println("leasehold node: " + e.getMessage());
+            status = EXIT_USAGE;
         } finally {
             done.countDown();
         }
@@ -228,8 +232,8 @@ public final class NodeMain {
         }
 
         static void main(String[] arguments) {
-            List<String> given = List.of(arguments);
             try {
+                List<String> given = NodeEnvironment.before(List.of(arguments), System.getenv());
                 if (!readsPipe(given)) {
                     System.out.println("-Xmx" + NodeSize.here(NodeArguments.parse(given).memoryBytes()).heapBytes());
                 }

@@ -24,7 +24,7 @@ public enum NodeFlag {
     CONF("FILE", "a memcached.conf: publish the address in that memcached; or a cluster.conf: listen at\n"
             + "the address of the line that --node, --host or --port selects"),
     CLUSTER("ID", "name of the cluster there (leasehold)"),
-    NODE("N", "number of this node in the cluster, 0 to 1023 (0)"),
+    NODE("N", "number of this node in the cluster, 0 to 1023 (0), or a name that ends with it, as leasehold-2"),
     DATA("DIR", "keep replicated structures in this directory, so that they survive a restart"),
     MEMBERS("LIST", "with --data: the addresses of a durable cluster's nodes, by number from 0, as\n"
             + "db1:7471,db2:7471,db3:7471. The node listens at its own, unless --host or --port is given"),
@@ -80,19 +80,15 @@ public enum NodeFlag {
     public static String usage() {
         return Stream.of(values()).map(flag -> "  " + flag.synopsis() + " ".repeat(COLUMN - 2 - flag.synopsis().length())
                         + flag.description.replace("\n", "\n" + " ".repeat(COLUMN)) + "\n")
-                .collect(Collectors.joining("", "Usage: node --memory SIZE [OPTION...]\n", ""));
+                .collect(Collectors.joining("", "Usage: node --memory SIZE [OPTION...]\n",
+                        "A variable such as LEASEHOLD_NODE_MAX_TERM sets its option, unless the command line does.\n"));
     }
 
     /// The command line in the form `--option value`, after the options of its settings file.
     ///
     /// @param check is given each option of the file with its value, so that its complaint gets the number of the line
     public static List<String> expand(List<String> arguments, BiConsumer<NodeFlag, String> check) {
-        List<String> given = new ArrayList<>();
-        for (String argument : arguments) {
-            int equals = argument.indexOf('=');
-            given.addAll(equals > 0 && of(argument.substring(0, equals)).isPresent()
-                    ? List.of(argument.substring(0, equals), argument.substring(equals + 1)) : List.of(argument));
-        }
+        List<String> given = split(arguments);
         Map<NodeFlag, String> fromFiles = new EnumMap<>(NodeFlag.class);
         Map<NodeFlag, String> address = new EnumMap<>(NodeFlag.class);
         for (int i = 0; i + 1 < given.size(); i++) {
@@ -112,8 +108,19 @@ public enum NodeFlag {
         return all;
     }
 
+    /// Turns each `--option=value` into two words.
+    static List<String> split(List<String> arguments) {
+        List<String> given = new ArrayList<>();
+        for (String argument : arguments) {
+            int equals = argument.indexOf('=');
+            given.addAll(equals > 0 && of(argument.substring(0, equals)).isPresent()
+                    ? List.of(argument.substring(0, equals), argument.substring(equals + 1)) : List.of(argument));
+        }
+        return given;
+    }
+
     /// Two options can name the port, and either overrides both.
-    private static void yieldPort(Map<NodeFlag, String> earlier, Map<NodeFlag, String> later) {
+    static void yieldPort(Map<NodeFlag, String> earlier, Map<NodeFlag, String> later) {
         String host = later.get(HOST);
         if (host != null && HostPort.parse(host).port().isPresent()) {
             earlier.remove(PORT);

@@ -1,0 +1,47 @@
+package io.leasehold.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.internal.settings.NodeEnvironment;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NodeEnvironmentTest {
+    private static NodeArguments parse(Map<String, String> environment, String... arguments) {
+        return NodeArguments.parse(NodeEnvironment.before(List.of(arguments), environment));
+    }
+
+    @Test
+    void variablesComeBetweenAFileAndTheCommandLine(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("node.conf"), "memory 1m\nport 1\ncluster filed\nmax-term 7s\n");
+
+        NodeArguments parsed = parse(Map.of("LEASEHOLD_NODE_SETTINGS", file.toString(), "LEASEHOLD_NODE_MEMORY", "2m",
+                "LEASEHOLD_NODE_HOST", "0.0.0.0:2", "LEASEHOLD_NODE_NODE", "shop-7-cache-12", "LEASEHOLD_NODE_CLUSTER", "",
+                "LEASEHOLD_NODE_MAX_TERM", "8s", "LEASEHOLD_NODE_UNTIL_STDIN_CLOSES", "true"), "--port=3", "--max-term", "9s");
+
+        assertThat(List.of(parsed.memoryBytes(), parsed.device().host(), parsed.device().port(), parsed.node(), parsed.cluster(),
+                parsed.options().maxTerm(), parsed.untilStdinCloses()))
+                .containsExactly(2L << 20, "0.0.0.0", 3, 12, "filed", Duration.ofSeconds(9), true);
+    }
+
+    @Test
+    void theVariablesOfAKubernetesServiceAreNoOptions() {
+        assertThat(NodeEnvironment.before(List.of(), Map.of("LEASEHOLD_NODE_PORT", "tcp://10.0.0.1:7471", "LEASEHOLD_NODES", "a:1",
+                "LEASEHOLD_NODE_SERVICE_HOST", "10.0.0.1", "LEASEHOLD_NODE_SERVICE_PORT_HTTP", "1", "LEASEHOLD_NODE_PORT_1_TCP_ADDR", "a")))
+                .isEmpty();
+    }
+
+    @Test
+    void aWrongVariableIsRefused() {
+        Map.of("MEMROY", "MEMROY names no option", "UNTIL_STDIN_CLOSES", "neither true nor false", "NODE", "--node a-b is no number")
+                .forEach((name, message) -> assertThatThrownBy(() -> parse(Map.of("LEASEHOLD_NODE_" + name, "a-b"), "--memory", "1m"))
+                        .isInstanceOf(IllegalArgumentException.class).hasMessageContaining(message));
+    }
+}
