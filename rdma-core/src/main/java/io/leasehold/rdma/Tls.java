@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -274,6 +275,29 @@ public final class Tls {
         public Builder trust(Path authoritiesFile) {
             authorities = Pem.certificates(authoritiesFile);
             authorityFiles = List.of(authoritiesFile);
+            return this;
+        }
+
+        /// Sets the certificate of a client, such as one from a key store. A node needs files, since it watches them.
+        ///
+        /// @param certificates the client's own, and then any intermediate ones
+        public Builder clientCertificate(List<X509Certificate> certificates, PrivateKey privateKey) {
+            if (certificates.isEmpty()) {
+                throw new IllegalArgumentException("the chain has no certificate");
+            }
+            chain = List.copyOf(certificates);
+            key = Objects.requireNonNull(privateKey, "privateKey");
+            ownFiles = List.of();
+            return this;
+        }
+
+        /// Has a client trust only these authorities, such as those of a key store. A node admits no client by them.
+        public Builder clientTrust(List<X509Certificate> certificates) {
+            if (certificates.isEmpty()) {
+                throw new IllegalArgumentException("there is no authority to trust");
+            }
+            authorities = List.copyOf(certificates);
+            authorityFiles = List.of();
             return this;
         }
 
