@@ -51,7 +51,11 @@ final class QueuePairPipe implements Pipe {
     @Override
     public void await(long nanos) {
         connection.stopPolling();
-        boolean _ = Uninterruptibles.tryAcquireUninterruptibly(signals, nanos, TimeUnit.NANOSECONDS);
+        if (nanos == CallClient.UNLIMITED_NANOS) {
+            signals.acquireUninterruptibly();
+        } else {
+            boolean _ = Uninterruptibles.tryAcquireUninterruptibly(signals, nanos, TimeUnit.NANOSECONDS);
+        }
         signals.drainPermits();
     }
 
