@@ -19,7 +19,10 @@
     <module>lease</module>
     <module>structures</module>
     <module>replication</module>
+    <module>integrations/support</module>
     <module>jcache</module>
+    <module>integrations/hibernate</module>
+    <module>integrations/spring-boot-starter</module>
     <module>verification/simulation</module>
     <module>tools</module>
     <module>examples</module>
@@ -74,6 +77,8 @@
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-structures</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-jcache</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-integration-support</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-hibernate</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
 

@@ -24,6 +24,15 @@
         <groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version>
       </dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-jcache</artifactId><version>${project.version}</version></dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-integration-support</artifactId><version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-hibernate</artifactId><version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.leasehold</groupId><artifactId>leasehold-spring-boot-starter</artifactId><version>${project.version}</version>
+      </dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency>
         <groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version>

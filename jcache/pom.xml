@@ -19,6 +19,11 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-structures</artifactId>
     </dependency>
+    <!-- Deserializes only the listed classes. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-integration-support</artifactId>
+    </dependency>
     <!-- The standard. -->
     <dependency>
       <groupId>javax.cache</groupId>
@@ -39,7 +44,7 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-context-support</artifactId>
-      <version>7.0.1</version>
+      <version>7.1.0</version>
       <scope>test</scope>
     </dependency>
     <!-- Waits for a condition. -->

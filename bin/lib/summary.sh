@@ -47,8 +47,8 @@ summarise_module() {
         }
       }
       END {
-        if (tests == 0) printf "  %-24s no test ran\n", module
-        else printf "  %-24s %5d passed, %d failed, %d skipped\n", module, tests - failed - skipped, failed, skipped
+        if (tests == 0) printf "  %-32s no test ran\n", module
+        else printf "  %-32s %5d passed, %d failed, %d skipped\n", module, tests - failed - skipped, failed, skipped
         for (class in failures) printf "      FAILED  %d of %s, first %s\n", failures[class], class, causes[class]
         for (class in skips) printf "      skipped %d of %s: %s\n", skips[class], class, reasons[class]
       }'

@@ -1,6 +1,7 @@
 package io.leasehold.jcache;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.integration.internal.ListedClasses;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteCache;
@@ -37,14 +38,15 @@ final class ConfiguredCaches implements CacheManager {
     private final Map<String, JCache<?, ?>> caches = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
-    ConfiguredCaches(CachingProvider provider, URI uri, ClassLoader loader, Properties properties, LongSupplier clock, Runnable onClose) {
+    ConfiguredCaches(CachingProvider provider, URI uri, ClassLoader loader, Properties properties, Map<String, String> environment,
+            LongSupplier clock, Runnable onClose) {
         this.provider = provider;
         this.uri = uri;
         this.loader = loader;
         this.properties = properties;
         this.clock = clock;
         this.onClose = onClose;
-        settings = new Settings(uri, loader, properties);
+        settings = new Settings(uri, loader, properties, environment);
         classes = settings.classes(loader);
         client = settings.client();
     }
@@ -60,6 +62,7 @@ final class ConfiguredCaches implements CacheManager {
         MutableConfiguration<K, V> copy = configuration instanceof CompleteConfiguration<K, V> complete
                 ? new MutableConfiguration<>(complete)
                 : new MutableConfiguration<K, V>().setTypes(configuration.getKeyType(), configuration.getValueType());
+        copy.setStatisticsEnabled(copy.isStatisticsEnabled() || settings.hasStatistics(name));
         Encoding<K> keys = Encoding.of(copy.getKeyType(), true, classes);
         Encoding<V> values = Encoding.of(copy.getValueType(), false, classes);
         RemoteCache<byte[], byte[]> remote = Conventions.call(settings.configure(name, client.cache(name, keys.raw(), values.raw()))::open);

@@ -2,6 +2,7 @@ package io.leasehold.jcache;
 
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Primitives;
+import io.leasehold.integration.internal.ListedClasses;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteCache;
 import java.lang.foreign.MemorySegment;

@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import javax.cache.CacheException;
 import javax.cache.CacheManager;
 import javax.cache.configuration.OptionalFeature;
 import javax.cache.spi.CachingProvider;
@@ -16,15 +15,21 @@ import org.jspecify.annotations.Nullable;
 /// The JCache (JSR-107) provider, which [javax.cache.Caching] finds on the class path. Thread-safe.
 ///
 /// A manager's URI is `leasehold://host:port`, or that of a properties file. The default one takes all settings from the resource
-/// `leasehold-jcache.properties` and from system properties. `docs/JCACHE.md` lists the settings.
+/// `leasehold-jcache.properties`, the environment and system properties. `docs/JCACHE.md` lists the settings.
 public final class LeaseholdCachingProvider implements CachingProvider {
     private record Scope(URI uri, ClassLoader loader) {
     }
 
     private final Map<Scope, ConfiguredCaches> managers = new ConcurrentHashMap<>();
+    private final Map<String, String> environment;
 
     /// Creates a provider without managers.
     public LeaseholdCachingProvider() {
+        this(System.getenv());
+    }
+
+    LeaseholdCachingProvider(Map<String, String> environment) {
+        this.environment = environment;
     }
 
     /// Returns a manager, which connects when it first needs a node.
@@ -33,7 +38,7 @@ public final class LeaseholdCachingProvider implements CachingProvider {
     @Override
     public CacheManager getCacheManager(@Nullable URI uri, @Nullable ClassLoader loader, @Nullable Properties properties) {
         return managers.computeIfAbsent(scope(uri, loader), scope -> new ConfiguredCaches(this, scope.uri, scope.loader,
-                Objects.requireNonNullElseGet(properties, Properties::new), System::nanoTime, () -> managers.remove(scope)));
+                Objects.requireNonNullElseGet(properties, Properties::new), environment, System::nanoTime, () -> managers.remove(scope)));
     }
 
     @Override

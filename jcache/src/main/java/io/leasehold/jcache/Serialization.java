@@ -2,12 +2,11 @@ package io.leasehold.jcache;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Streams;
+import io.leasehold.integration.internal.CheckedInput;
+import io.leasehold.integration.internal.ListedClasses;
 import io.leasehold.structures.Codec;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.ObjectInputFilter;
-import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.ObjectStreamField;
@@ -19,23 +18,18 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Java serialization of listed classes. A writer checks the list too, so that it stores no class that readers refuse. Thread-safe.
 final class Serialization {
-    private static final int DEPTH_MAX = 100;
-    /// An element takes at least a byte, but a hash table asks for up to so many slots for each.
-    private static final int SLOTS_PER_BYTE = 8;
     /// What the JDK writes in place of the values of `java.time`, and of its unmodifiable collections.
     private static final String TIME_FORM = "java.time.Ser";
     private static final String COLLECTION_FORM = "java.util.CollSer";
-    private static final Pattern ARRAY = Pattern.compile("\\[+(?:L(.+);|[ZBCSIJFD])");
     /// The types that any cache holds without a list, and the supertypes that a stream names with them.
     private static final Set<String> BUILT_IN = Streams.concat(Codec.scalars().keySet().stream().map(Class::getName),
             Stream.of(TIME_FORM, "java.lang.Object", "java.lang.Number", "java.lang.Enum", "java.io.Serializable"))
@@ -76,19 +70,16 @@ final class Serialization {
     }
 
     private Object read(byte[] bytes, BiConsumer<ObjectStreamClass, Class<?>> onClass) {
-        try (Input in = new Input(bytes, onClass)) {
-            return in.readObject();
-        } catch (IOException | ClassNotFoundException e) {
-            throw new IllegalArgumentException(e.toString(), e);
-        }
+        return Objects.requireNonNull(CheckedInput.read(bytes, description -> {
+            check(description.getName());
+            Class<?> type = classes.loadTrusted(description.getName());
+            onClass.accept(description, type);
+            return type;
+        }), "it is null");
     }
 
     private void check(String name) {
-        Matcher array = ARRAY.matcher(name);
-        String element = array.matches() ? array.group(1) : name;
-        if (element != null && !BUILT_IN.contains(element)) {
-            classes.check(element);
-        }
+        CheckedInput.elementClass(name).filter(element -> !BUILT_IN.contains(element)).ifPresent(classes::check);
     }
 
     private final class Output extends ObjectOutputStream {
@@ -128,39 +119,6 @@ final class Serialization {
             boolean lacksEquals = type.isArray() || type.getName().equals(TIME_FORM);
             Object content = lacksEquals ? ByteBuffer.wrap(Serialization.this.write(part, false)) : part;
             return firstOfEquals.computeIfAbsent(List.of(type, content), _ -> part);
-        }
-    }
-
-    private final class Input extends ObjectInputStream {
-        private final BiConsumer<ObjectStreamClass, Class<?>> onClass;
-        /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
-        private long slotsLeft;
-
-        Input(byte[] bytes, BiConsumer<ObjectStreamClass, Class<?>> onClass) throws IOException {
-            super(new ByteArrayInputStream(bytes));
-            this.onClass = onClass;
-            slotsLeft = (long) SLOTS_PER_BYTE * bytes.length;
-            // The JVM's own filter stays in force.
-            setObjectInputFilter(ObjectInputFilter.merge(this::limit, getObjectInputFilter()));
-        }
-
-        private ObjectInputFilter.Status limit(ObjectInputFilter.FilterInfo info) {
-            slotsLeft -= Math.max(0, info.arrayLength());
-            return info.depth() > DEPTH_MAX || slotsLeft < 0 ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.UNDECIDED;
-        }
-
-        /// A filter would see the class only after it was loaded.
-        @Override
-        protected Class<?> resolveClass(ObjectStreamClass description) {
-            check(description.getName());
-            Class<?> type = classes.loadTrusted(description.getName());
-            onClass.accept(description, type);
-            return type;
-        }
-
-        @Override
-        protected Class<?> resolveProxyClass(String[] interfaces) {
-            throw new IllegalArgumentException("it holds a proxy");
         }
     }
 }

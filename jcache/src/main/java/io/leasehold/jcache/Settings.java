@@ -3,7 +3,10 @@ package io.leasehold.jcache;
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Preconditions;
 import com.google.common.io.Resources;
+import io.leasehold.integration.internal.ListedClasses;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.text.ByteSize;
+import io.leasehold.rdma.text.TimeSpan;
 import io.leasehold.structures.CacheBuilder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapOptions;
@@ -16,13 +19,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Function;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.cache.CacheException;
@@ -35,11 +37,9 @@ final class Settings {
     private static final String RESOURCE = "leasehold-jcache.properties";
     /// Marks our keys among properties that others use too.
     private static final String PREFIX = "leasehold.jcache.";
+    private static final String VARIABLE_PREFIX = "LEASEHOLD_JCACHE_";
     private static final Pattern KEY = Pattern.compile("nodes|classes|principal|token-file|tls-(ca|cert|key)"
-            + "|(cache\\..+\\.)?(maximum-(size|bytes)|expire-after-(write|access)|timeout)");
-    private static final Pattern TIME = Pattern.compile("(\\d+) *([a-z]+)");
-    private static final Map<String, ChronoUnit> UNITS = Map.of("ms", ChronoUnit.MILLIS, "s", ChronoUnit.SECONDS,
-            "m", ChronoUnit.MINUTES, "h", ChronoUnit.HOURS, "d", ChronoUnit.DAYS);
+            + "|(cache\\..+\\.)?(maximum-(size|bytes)|expire-after-(write|access)|timeout|statistics)");
 
     private final Map<String, String> values = new HashMap<>();
 
@@ -58,12 +58,13 @@ final class Settings {
         }
     }
 
-    Settings(URI uri, ClassLoader loader, Properties given) {
+    Settings(URI uri, ClassLoader loader, Properties given, Map<String, String> environment) {
         try {
             add(read(fileOf(uri, loader)), "");
         } catch (IOException | IllegalArgumentException e) {
             throw new CacheException("cannot read the settings of " + uri + ": " + e, e);
         }
+        add(environment);
         add(System.getProperties(), PREFIX);
         add(given, PREFIX);
         if (isAddress(uri)) {
@@ -105,6 +106,21 @@ final class Settings {
         }
     }
 
+    /// A variable cannot spell the name of a cache, so it sets what holds for all.
+    private void add(Map<String, String> environment) {
+        Optional.ofNullable(environment.get("LEASEHOLD_NODES")).filter(nodes -> !nodes.isBlank())
+                .ifPresent(nodes -> values.putIfAbsent("nodes", nodes.strip()));
+        environment.forEach((name, value) -> {
+            if (name.startsWith(VARIABLE_PREFIX) && !value.isBlank()) {
+                String key = name.substring(VARIABLE_PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+                if (!KEY.matcher(key).matches()) {
+                    throw new CacheException("the variable " + name + " names no setting; see docs/JCACHE.md");
+                }
+                values.put(key, value.strip());
+            }
+        });
+    }
+
     private <T> Optional<T> apply(String key, Parser<T> parser) {
         String text = values.get(key);
         try {
@@ -120,7 +136,8 @@ final class Settings {
 
     Leasehold client() {
         Leasehold.Builder client = apply("nodes", Leasehold.builder()::nodes).orElseThrow(() -> new CacheException(
-                "no node is named; put nodes=HOST:PORT into " + RESOURCE + ", or set the system property " + PREFIX + "nodes"));
+                "no node is named; put nodes=HOST:PORT into " + RESOURCE + ", or set the variable LEASEHOLD_NODES or the system property "
+                        + PREFIX + "nodes"));
         apply("principal", client::principal);
         if (values.containsKey("tls-key") && !values.containsKey("tls-cert")) {
             throw new CacheException("the setting tls-key needs tls-cert");
@@ -139,7 +156,7 @@ final class Settings {
         // A cache's own bound replaces the general one of either kind.
         String bound = scopeOf(cache, "maximum-size").isEmpty() ? scopeOf(cache, "maximum-bytes") : scopeOf(cache, "maximum-size");
         apply(bound + "maximum-size", text -> builder.maximumSize(Long.parseLong(text)));
-        apply(bound + "maximum-bytes", text -> builder.maximumBytes(Long.parseLong(text)));
+        apply(bound + "maximum-bytes", text -> builder.maximumBytes(ByteSize.parse(text, Long.MAX_VALUE)));
         applyExpiry(cache, "expire-after-write", builder::expireAfterWrite, builder::neverExpireAfterWrite);
         applyExpiry(cache, "expire-after-access", builder::expireAfterAccess, builder::neverExpireAfterAccess);
         return builder.timeout(timeout(cache));
@@ -163,10 +180,14 @@ final class Settings {
     }
 
     private <T> Optional<T> applyTime(String cache, String key, Function<Duration, T> user) {
-        return apply(scopeOf(cache, key) + key, text -> {
-            Matcher time = TIME.matcher(text);
-            Preconditions.checkArgument(time.matches() && UNITS.containsKey(time.group(2)), "give a whole number with ms, s, m, h or d");
-            return user.apply(Duration.of(Long.parseLong(time.group(1)), UNITS.get(time.group(2))));
-        });
+        return apply(scopeOf(cache, key) + key, text -> user.apply(TimeSpan.parse(text)));
+    }
+
+    /// Whether the cache counts its operations, whatever its configuration says.
+    boolean hasStatistics(String cache) {
+        return apply(scopeOf(cache, "statistics") + "statistics", text -> {
+            Preconditions.checkArgument(text.matches("(?i)true|false"), "give true or false");
+            return Boolean.parseBoolean(text);
+        }).orElse(false);
     }
 }

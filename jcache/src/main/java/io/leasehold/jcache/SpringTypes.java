@@ -1,5 +1,6 @@
 package io.leasehold.jcache;
 
+import io.leasehold.integration.internal.ListedClasses;
 import java.lang.reflect.Field;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.collect.Maps;
 import com.google.common.io.ByteArrayDataOutput;
 import com.google.common.io.ByteStreams;
+import io.leasehold.integration.internal.ListedClasses;
 import io.leasehold.structures.Codec;
 import java.io.Serializable;
 import java.lang.foreign.MemorySegment;

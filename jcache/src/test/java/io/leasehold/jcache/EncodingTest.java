@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.ImmutableSet;
+import io.leasehold.integration.internal.ListedClasses;
 import java.io.Serializable;
 import java.time.Instant;
 import java.time.ZoneId;

@@ -261,6 +261,21 @@ final class ProviderTest {
     }
 
     @Test
+    void theEnvironmentNamesTheNode_andTakesSizesAndTimesAsANodeDoes() {
+        try (CachingProvider provider = new LeaseholdCachingProvider(Map.of("LEASEHOLD_NODES", node.address().toString(),
+                "LEASEHOLD_JCACHE_MAXIMUM_BYTES", "8m", "LEASEHOLD_JCACHE_EXPIRE_AFTER_WRITE", "1.5h",
+                "LEASEHOLD_JCACHE_STATISTICS", "true"))) {
+            Cache<String, Long> cache = provider.getCacheManager().createCache("environment", counts());
+            cache.put("a", 1L);
+
+            assertThat(lifeIn(open("environment"))).isBetween(Duration.ofMinutes(80), Duration.ofMinutes(91));
+            assertThat(((JCache<?, ?>) cache).management.isStatisticsEnabled()).isTrue();
+        }
+        assertThatThrownBy(new LeaseholdCachingProvider(Map.of("LEASEHOLD_JCACHE_NODE", "a:1"))::getCacheManager)
+                .hasMessageContaining("LEASEHOLD_JCACHE_NODE names no setting");
+    }
+
+    @Test
     void aBadSettingIsRefusedByName() {
         Map.of("maximumSize", "5", "timeout", "5", "classes", "*", "maximum-size", "0", "tls-key", "key.pem").forEach((key, value) -> {
             Properties properties = new Properties();

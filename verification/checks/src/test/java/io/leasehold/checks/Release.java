@@ -25,8 +25,8 @@ enum Release {
     V0_3_0("f959bddff2e4f7c515cbc7baf72df5b467b47f41");
 
     /// The modules of the BOM, and `test-support`, which `testkit` needs. Older releases lack some of them.
-    private static final List<String> MODULES =
-            List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication", "jcache", "tools");
+    private static final List<String> MODULES = List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication",
+            "integrations/support", "jcache", "tools");
 
     private final String commit;
 

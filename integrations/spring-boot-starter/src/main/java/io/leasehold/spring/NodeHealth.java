@@ -1,0 +1,67 @@
+package io.leasehold.spring;
+
+import io.leasehold.integration.internal.FailSafeCache;
+import io.leasehold.integration.internal.FailSafeCaches;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.structures.CacheStats;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteCache;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+
+/// Asks the nodes, and reports each cache that the application does without. Thread-safe.
+final class NodeHealth implements HealthIndicator {
+    private final Leasehold client;
+    private final FailSafeCaches caches;
+    private final Duration timeout;
+    private final Executor background;
+    /// A probe may wait for its nodes much longer than a check does, so checks share it.
+    private CompletableFuture<?> probe = CompletableFuture.completedFuture(true);
+
+    NodeHealth(Leasehold client, FailSafeCaches caches, Duration timeout, Executor background) {
+        this.client = client;
+        this.caches = caches;
+        this.timeout = timeout;
+        this.background = background;
+    }
+
+    private synchronized CompletableFuture<?> probe() {
+        if (probe.isDone()) {
+            probe = CompletableFuture.supplyAsync(() -> client.describe("health"), background);
+        }
+        return probe;
+    }
+
+    @Override
+    public Health health() {
+        Map<String, String> troubles = new TreeMap<>();
+        try {
+            Object _ = probe().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            // A principal need not have a right to that name.
+            if (!(e.getCause() instanceof AccessDeniedException) || caches.all().isEmpty()) {
+                troubles.put("nodes", String.valueOf(e.getCause()));
+            }
+        } catch (TimeoutException _) {
+            troubles.put("nodes", "no response within " + timeout.toMillis() + " ms");
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return Health.unknown().build();
+        }
+        for (FailSafeCache cache : caches.all()) {
+            if (troubles.isEmpty()) {
+                CacheStats _ = cache.read(RemoteCache::stats);
+            }
+            cache.trouble().ifPresent(trouble -> troubles.put("cache " + cache.name, trouble));
+        }
+        return (troubles.isEmpty() ? Health.up() : Health.down()).withDetails(troubles).build();
+    }
+}

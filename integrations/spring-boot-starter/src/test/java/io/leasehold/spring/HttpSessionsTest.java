@@ -1,0 +1,136 @@
+package io.leasehold.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.integration.internal.ObjectValues;
+import io.leasehold.integration.internal.Warnings;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.UuidSessionIdGenerator;
+
+@Timeout(300)
+class HttpSessionsTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final String PRINCIPAL = FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
+    private final Leasehold client = Leasehold.embedded();
+    private final SharedSessions a = repository(client, 0, InstantSource.system());
+    /// Its clock is a year ahead.
+    private final SharedSessions b = repository(client, 0, InstantSource.offset(InstantSource.system(), Duration.ofDays(365)));
+
+    private SharedSessions repository(Leasehold on, int replicas, InstantSource clock) {
+        return new SharedSessions(on, new SessionSettings(true, "sessions", replicas, LONG),
+                new SharedSessions.Parts(new ObjectValues("io.leasehold.spring.*", "", getClass().getClassLoader()),
+                        new Warnings("a session", System::nanoTime), UuidSessionIdGenerator.getInstance(), Duration.ofMinutes(30), clock));
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    private static String logIn(SharedSessions sessions, String principal) {
+        SharedSession session = sessions.createSession();
+        session.setAttribute(PRINCIPAL, principal);
+        sessions.save(session);
+        return session.getId();
+    }
+
+    private static void change(SharedSessions sessions, String id, Consumer<SharedSession> change) {
+        SharedSession session = sessions.findById(id);
+        change.accept(session);
+        sessions.save(session);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void requestsThatChangeDifferentAttributesKeepAll(int replicas, @TempDir Path data) {
+        try (Leasehold durable = Leasehold.embedded(data)) {
+            SharedSessions sessions = repository(durable, replicas, InstantSource.system());
+            String id = logIn(sessions, "ann");
+
+            IntStream.range(0, 8).mapToObj(thread -> CompletableFuture.runAsync(() -> IntStream.range(0, 10).forEach(
+                    i -> change(sessions, id, session -> session.setAttribute(thread + "/" + i, new Shop.Book("a", null)))),
+                    Thread.ofPlatform()::start)).toList().forEach(CompletableFuture::join);
+
+            assertThat(sessions.findById(id).getAttributeNames()).hasSize(81);
+            assertThat(sessions.findByPrincipalName("ann")).containsOnlyKeys(id);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRequestThatEndsAfterALogoutBringsNoSessionBack(boolean changesId) {
+        SharedSession slow = a.findById(logIn(a, "ann"));
+        b.deleteById(slow.getId());
+        String id = changesId ? slow.changeSessionId() : slow.getId();
+
+        a.save(slow);
+
+        assertThat(b.findById(id)).isNull();
+        assertThat(b.findByPrincipalName("ann")).isEmpty();
+    }
+
+    @Test
+    void aNewIdTakesTheWholeSessionAlong() {
+        String old = logIn(a, "ann");
+        SharedSession session = a.findById(old);
+        change(b, old, other -> other.setAttribute("cart", 1));
+        String id = session.changeSessionId();
+
+        a.save(session);
+
+        assertThat(b.findById(old)).isNull();
+        assertThat(b.findById(id).<Integer>getAttribute("cart")).isOne();
+        assertThat(b.findByPrincipalName("ann")).containsOnlyKeys(id);
+    }
+
+    @Test
+    void theNodeExpiresASession_andNoWrongClockDoes() {
+        String lasting = logIn(a, "ann");
+        String brief = logIn(b, "ann");
+
+        change(b, brief, session -> session.setMaxInactiveInterval(Duration.ofMillis(50)));
+
+        Await.until(LONG, "it has expired", () -> a.findById(brief) == null);
+        assertThat(b.findByPrincipalName("ann")).containsOnlyKeys(lasting);
+    }
+
+    @Test
+    void theIndexFollowsThePrincipal_andDropsWhatIsGone() {
+        String id = logIn(a, "ann");
+        change(b, id, session -> session.setAttribute(PRINCIPAL, "bob"));
+        IntStream.range(0, 100).forEach(_ -> a.deleteById(logIn(a, "bob")));
+
+        assertThat(a.findByPrincipalName("ann")).isEmpty();
+        assertThat(a.findByPrincipalName("bob")).containsOnlyKeys(id);
+        assertThat(client.map("sessions/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)).open().get("bob")).hasSize(2);
+    }
+
+    @Test
+    void badInputLosesNothing() {
+        String id = logIn(a, "ann");
+
+        assertThatThrownBy(() -> change(a, id, session -> session.setAttribute("thread", Thread.currentThread())))
+                .hasMessageContaining("'thread'");
+
+        assertThat(a.findById(id).getAttributeNames()).containsExactly(PRINCIPAL);
+        assertThat(Stream.of("x".repeat(1 << 20), "\ud800", "").map(a::findById)).containsOnlyNulls();
+    }
+}

@@ -1,0 +1,57 @@
+package io.leasehold.spring;
+
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/// An application with caches.
+@Configuration(proxyBeanMethods = false)
+@AutoConfigurationPackage
+@EnableCaching
+class Shop {
+    record Book(String title, UUID copy) {
+    }
+
+    static class Library {
+        @Cacheable("things")
+        public Object find(Object key, Supplier<Object> result) {
+            return result.get();
+        }
+
+        @Cacheable(cacheNames = "books", key = "#key")
+        public Object plain(Object key, Supplier<Object> result) {
+            return result.get();
+        }
+
+        @Cacheable(cacheNames = "books", key = "#key", sync = true)
+        public Object once(Object key, Supplier<Object> result) {
+            return result.get();
+        }
+
+        @Cacheable(cacheNames = "books", key = "#key")
+        public CompletableFuture<Object> later(Object key, Supplier<Object> result) {
+            return CompletableFuture.supplyAsync(result);
+        }
+
+        @Cacheable(cacheNames = "books", key = "#key", sync = true)
+        public CompletableFuture<Object> laterOnce(Object key, Supplier<Object> result) {
+            return CompletableFuture.supplyAsync(result);
+        }
+
+        @CachePut(cacheNames = "books", key = "#key")
+        public Object replace(Object key, Object value) {
+            return value;
+        }
+    }
+
+    @Bean
+    Library library() {
+        return new Library();
+    }
+}

@@ -1,0 +1,202 @@
+package io.leasehold.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
+import io.leasehold.rdma.Tls;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteCache;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Certificates;
+import io.leasehold.testsupport.Ports;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.cache.support.NoOpCacheManager;
+import org.springframework.data.domain.PageImpl;
+import org.springframework.data.domain.PageRequest;
+import org.springframework.data.domain.Pageable;
+import org.springframework.data.domain.Sort;
+
+/// Two contexts stand for two processes.
+@Timeout(300)
+class StarterTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final NodeOptions NODE = NodeOptions.ofMemory(64 << 20);
+    private static final Supplier<Object> FRESH = StarterTest::freshBook;
+    private static final ApplicationContextRunner SHOP = new ApplicationContextRunner().withUserConfiguration(Shop.class)
+            .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class, CacheAutoConfiguration.class,
+                    SslAutoConfiguration.class)).withPropertyValues("leasehold.cache.timeout=30s");
+
+    private static Object freshBook() {
+        return new Shop.Book("a", UUID.randomUUID());
+    }
+
+    private static ApplicationContextRunner shopAt(MemoryNode node) {
+        return SHOP.withPropertyValues("leasehold.nodes=127.0.0.1:" + node.address().port());
+    }
+
+    private static void inTwo(BiConsumer<Shop.Library, Shop.Library> test) {
+        try (MemoryNode node = MemoryNode.start(NODE)) {
+            shopAt(node).run(a -> shopAt(node).run(b -> test.accept(a.getBean(Shop.Library.class), b.getBean(Shop.Library.class))));
+        }
+    }
+
+    private static List<BiFunction<Object, Supplier<Object>, Object>> methodsOf(Shop.Library library) {
+        return List.of(library::plain, library::once, (key, result) -> library.later(key, result).join(),
+                (key, result) -> library.laterOnce(key, result).join());
+    }
+
+    @Test
+    void eachKindOfMethodSharesOrdinaryValues() {
+        List<Object> values = Arrays.asList(null, FRESH.get(), List.of(FRESH.get()), new TreeMap<>(Map.of("a", 1)),
+                new PageImpl<>(List.of(FRESH.get())), new PageImpl<>(List.of("a"), PageRequest.of(0, 10, Sort.by("title")), 1));
+        inTwo((a, b) -> IntStream.range(0, 4).forEach(method -> IntStream.range(0, values.size()).forEach(i -> {
+            Supplier<Object> key = () -> new SimpleKey(method, PageRequest.of(i, 10, Sort.by("title")), Pageable.unpaged());
+            assertThat(methodsOf(a).get(method).apply(key.get(), () -> values.get(i))).isEqualTo(values.get(i));
+            assertThat(methodsOf(b).get(method).apply(key.get(), FRESH)).isEqualTo(values.get(i));
+        })));
+    }
+
+    @Test
+    void whatCannotBeStoredGoesUncached_andTakesTheOldValueAlong() {
+        inTwo((a, b) -> {
+            for (Object value : List.of("x".repeat(2 << 20), Thread.currentThread())) {
+                methodsOf(a).forEach(method -> assertThat(method.apply("key", () -> value)).isSameAs(value));
+                assertThat(a.plain("old", () -> "old")).isEqualTo("old");
+                assertThat(a.replace("old", value)).isSameAs(value);
+                assertThat(b.once("old", () -> "old")).isEqualTo("old");
+                assertThat(a.replace("old", value)).isSameAs(value);
+                assertThat(b.plain("old", () -> value)).isSameAs(value);
+            }
+            assertThat(a.find("a lambda is no key", FRESH)).isNotEqualTo(a.find("a lambda is no key", FRESH));
+        });
+    }
+
+    @Test
+    void aMethodsExceptionReachesItsCaller() {
+        RuntimeException failure = new ArithmeticException();
+        inTwo((a, _) -> methodsOf(a).forEach(method -> assertThatThrownBy(() -> method.apply("key", () -> {
+            throw failure;
+        })).matches(thrown -> failure.equals(thrown instanceof CompletionException ? thrown.getCause() : thrown))));
+    }
+
+    @Test
+    void withSyncOneCallerOfAllProcessesRunsTheMethod() {
+        inTwo((a, b) -> assertThat(IntStream.range(0, 8)
+                .mapToObj(i -> CompletableFuture.supplyAsync(() -> (i % 2 == 0 ? a : b).once("key", FRESH), Thread.ofPlatform()::start))
+                .toList().stream().map(CompletableFuture::join).distinct()).hasSize(1));
+    }
+
+    @Test
+    void anApplicationStartsAndServesWithoutItsNode_andSaysSo() {
+        int port = Ports.unused();
+        SHOP.withPropertyValues("leasehold.nodes=127.0.0.1:" + port, "leasehold.cache.timeout=300ms").run(context -> {
+            Shop.Library library = context.getBean(Shop.Library.class);
+            HealthIndicator health = context.getBean(HealthIndicator.class);
+            for (int round = 0; round < 2; round++) {
+                methodsOf(library).forEach(method -> assertThat(method.apply("key", () -> "uncached")).isEqualTo("uncached"));
+                assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
+                try (MemoryNode _ = MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)))) {
+                    Await.until(LONG, "it is up and caches", () -> health.health().getStatus().equals(Status.UP)
+                            && library.plain("key", FRESH).equals(library.plain("key", FRESH)));
+                }
+            }
+        });
+    }
+
+    @Test
+    void theNextReleaseChangesAnExpiry_andTheMetersCount() {
+        try (MemoryNode node = MemoryNode.start(NODE)) {
+            shopAt(node).withPropertyValues("leasehold.cache.defaults.maximum-bytes=8MB").run(old -> {
+                Shop.Library library = old.getBean(Shop.Library.class);
+                MeterRegistry meters = new SimpleMeterRegistry();
+                old.getBean(MeterBinder.class).bindTo(meters);
+                assertThat(library.plain("key", FRESH)).isEqualTo(library.plain("key", FRESH));
+                assertThat(meters.get("cache.gets").tags("cache", "books", "result", "hit").functionCounter().count()).isOne();
+                assertThat(meters.get("cache.size").gauge().value()).isOne();
+
+                shopAt(node).withPropertyValues("spring.cache.cache-names=books", "leasehold.cache.caches.books.expire-after-write=50ms")
+                        .run(next -> {
+                            assertThat(next.getBean(HealthIndicator.class).health().getStatus()).isEqualTo(Status.UP);
+                            Object first = library.plain("later", FRESH);
+                            Await.until(LONG, "the old release's entry expires", () -> !library.plain("later", FRESH).equals(first));
+                        });
+            });
+        }
+    }
+
+    @Test
+    void wrongPropertiesEndTheStart() {
+        SHOP.run(context -> assertThat(context).getFailure().hasStackTraceContaining("Set leasehold.nodes"));
+        ApplicationContextRunner embedded = SHOP.withPropertyValues("leasehold.embedded=true");
+        embedded.run(context -> assertThat(context).hasSingleBean(Leasehold.class).hasSingleBean(SpringCaches.class));
+        embedded.withPropertyValues("spring.cache.type=none").run(context -> assertThat(context).hasSingleBean(NoOpCacheManager.class));
+        Map.of("caches.books.maximum-size=0", "maximumSize 0", "defaults.ttl=5s", "defaults.ttl").forEach((property, message) -> embedded
+                .withPropertyValues("leasehold.cache." + property)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining(message)));
+    }
+
+    @Test
+    void anSslBundleProvesBothSides(@TempDir Path directory) {
+        Certificates authority = new Certificates(directory);
+        Certificates.Pair own = authority.issue("node");
+        Certificates.Pair shop = authority.issue("shop");
+        Tls tls = Tls.builder().certificate(own.certificate(), own.key()).trust(authority.authority()).build();
+        try (MemoryNode node = MemoryNode.start(NODE, NodeSettings.builder().tls(tls).build())) {
+            String bundle = "spring.ssl.bundle.pem.cluster.";
+            ApplicationContextRunner trusting = shopAt(node).withPropertyValues("leasehold.ssl.bundle=cluster",
+                    bundle + "truststore.certificate=file:" + authority.authority());
+            trusting.run(context -> assertThat(context.getBean(HealthIndicator.class).health().getStatus()).isEqualTo(Status.DOWN));
+            trusting.withPropertyValues(bundle + "keystore.certificate=file:" + shop.certificate(),
+                    bundle + "keystore.private-key=file:" + shop.key())
+                    .run(context -> assertThat(context.getBean(HealthIndicator.class).health().getStatus()).isEqualTo(Status.UP));
+        }
+    }
+
+    @Test
+    void editorsLearnEachProperty() throws IOException {
+        assertThat(Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json")))
+                .contains("leasehold.cache.defaults.expire-after-write", "leasehold.session.replicas", "Addresses of the nodes");
+    }
+
+    @Test
+    void theIntegrationsUseOnlyThePublicApi() {
+        assertThat(new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
+                .importPackages("io.leasehold.spring", "io.leasehold.hibernate", "io.leasehold.integration").stream()
+                .flatMap(type -> type.getAccessesFromSelf().stream()).map(access -> access.getTarget()))
+                .anyMatch(target -> target.getOwner().isEquivalentTo(RemoteCache.class))
+                .noneMatch(target -> target.getFullName().matches("io.leasehold.(rdma|lease|structures).internal.*")
+                        || target.isAnnotatedWith("io.leasehold.rdma.internal.shared.InternalApi"));
+    }
+}

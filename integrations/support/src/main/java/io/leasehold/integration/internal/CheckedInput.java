@@ -1,0 +1,80 @@
+package io.leasehold.integration.internal;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.ObjectInputFilter;
+import java.io.ObjectInputStream;
+import java.io.ObjectStreamClass;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Deserializes bytes that anybody may have written. It loads no class by itself, and bounds the depth and the memory of the result.
+public final class CheckedInput extends ObjectInputStream {
+    private static final int DEPTH_MAX = 100;
+    /// An element takes at least a byte, but a hash table asks for up to so many slots for each.
+    private static final int SLOTS_PER_BYTE = 8;
+    private static final Pattern ARRAY = Pattern.compile("\\[+(?:L(.+);|[ZBCSIJFD])");
+
+    private final Function<ObjectStreamClass, Class<?>> classes;
+    private final UnaryOperator<@Nullable Object> resolver;
+    /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
+    private long slotsLeft;
+
+    private CheckedInput(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver)
+            throws IOException {
+        super(new ByteArrayInputStream(bytes));
+        this.classes = classes;
+        this.resolver = resolver;
+        slotsLeft = (long) SLOTS_PER_BYTE * bytes.length;
+        enableResolveObject(true);
+        // The JVM's own filter stays in force.
+        setObjectInputFilter(ObjectInputFilter.merge(this::limit, getObjectInputFilter()));
+    }
+
+    /// Returns the first object.
+    ///
+    /// @param classes loads a class, or refuses it by throwing
+    /// @throws IllegalArgumentException if the bytes are malformed
+    public static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes) {
+        return read(bytes, classes, part -> part);
+    }
+
+    static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver) {
+        try (CheckedInput in = new CheckedInput(bytes, classes, resolver)) {
+            return in.readObject();
+        } catch (IOException | ClassNotFoundException e) {
+            throw new IllegalArgumentException(e.toString(), e);
+        }
+    }
+
+    /// The class that a name in a stream stands for, which is that of an array's elements. Primitive ones have none.
+    public static Optional<String> elementClass(String name) {
+        Matcher array = ARRAY.matcher(name);
+        return Optional.ofNullable(array.matches() ? array.group(1) : name);
+    }
+
+    private ObjectInputFilter.Status limit(ObjectInputFilter.FilterInfo info) {
+        slotsLeft -= Math.max(0, info.arrayLength());
+        return info.depth() > DEPTH_MAX || slotsLeft < 0 ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.UNDECIDED;
+    }
+
+    /// A filter would see the class only after it was loaded.
+    @Override
+    protected Class<?> resolveClass(ObjectStreamClass description) {
+        return classes.apply(description);
+    }
+
+    @Override
+    protected Class<?> resolveProxyClass(String[] interfaces) {
+        throw new IllegalArgumentException("it holds a proxy");
+    }
+
+    @Override
+    protected @Nullable Object resolveObject(@Nullable Object part) {
+        return resolver.apply(part);
+    }
+}
