@@ -2,9 +2,10 @@
 # Finds a JDK 25; sourced by the scripts in bin.
 
 # jdk_is_25 DIR: whether DIR holds a JDK (not a mere JRE) of version 25.
-jdk_is_25() {
-  [[ -x "$1/bin/java" && -x "$1/bin/javac" && -r "$1/release" ]] && grep -q '^JAVA_VERSION="25[".+]' "$1/release"
-}
+jdk_is_25() { [[ -x "$1/bin/javac" ]] && runtime_is_25 "$1"; }
+
+# runtime_is_25 DIR: the same for any runtime, such as one from jlink.
+runtime_is_25() { [[ -x "$1/bin/java" && -r "$1/release" ]] && grep -q '^JAVA_VERSION="25[".+]' "$1/release"; }
 
 # jdk_on_path: the home of the javac on PATH, behind its links.
 jdk_on_path() {
