@@ -300,7 +300,7 @@ class ClientTest {
     @Test
     @Tag("optimised")
     void dataPathAllocatesNothing() {
-        Lease lease = lease();
+        Lease lease = session.acquireWrite(START, 65536, session.maxTerm());
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         byte[] heap = new byte[64];
         MemorySegment buffer = MemorySegment.ofArray(new byte[64]);
@@ -324,7 +324,7 @@ class ClientTest {
     @Test
     @Tag("optimised")
     void batchAllocatesNothing() {
-        Lease lease = lease();
+        Lease lease = session.acquireWrite(START, 65536, session.maxTerm());
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         MemorySegment buffer = MemorySegment.ofArray(new byte[64]);
         int rounds = 20_000;
