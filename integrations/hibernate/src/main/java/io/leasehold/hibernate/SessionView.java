@@ -57,11 +57,16 @@ final class SessionView implements CacheTransactionSynchronization {
     }
 
     void noteWrite(RegionStore region) {
-        // A stateless session does not report the end of its transaction by itself.
-        if (written.isEmpty() && !session.isEventSource()) {
-            session.getTransactionCompletionCallbacks().registerCallback((isSuccessful, _) -> transactionCompleted(isSuccessful));
-        }
+        boolean isFirst = written.isEmpty();
         written.add(region);
+        // A stateless session reports neither the end of its transaction nor its tables.
+        if (isFirst && !session.isEventSource()) {
+            session.getTransactionCompletionCallbacks().registerCallback((isSuccessful, _) -> transactionCompleted(isSuccessful));
+            RegionStore allTables = tables.get();
+            if (allTables != null && isInTransaction(session)) {
+                hold(allTables, null);
+            }
+        }
     }
 
     /// Holds a key until the transaction ends.

@@ -1,7 +1,9 @@
 package io.leasehold.hibernate;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.structures.RemoteCache;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,6 +23,8 @@ final class SharedLog {
 
     /// As long as Hibernate's own soft locks last. A transaction that takes longer still notes its change when it ends.
     private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(60);
+    /// With a silent node the threads would otherwise time out one after another.
+    private static final Duration TURN_WAIT = Duration.ofMillis(100);
 
     private final Sources sources;
     private final LongConsumer onVersion;
@@ -50,7 +54,7 @@ final class SharedLog {
     }
 
     ChangeLog update(RemoteCache<String, byte[]> cache, UnaryOperator<ChangeLog> change) {
-        turn.lock();
+        boolean hasTurn = Uninterruptibles.tryLockUninterruptibly(turn, TURN_WAIT);
         try {
             byte[] stored = cache.asMap().compute(KEY, (_, before) -> change.apply(withoutLapsedHolds(
                     Optional.ofNullable(before).map(ChangeLog::decode).orElseGet(() -> ChangeLog.startingAt(sources.random.getAsLong()))))
@@ -59,7 +63,9 @@ final class SharedLog {
             onVersion.accept(log.last());
             return log;
         } finally {
-            turn.unlock();
+            if (hasTurn) {
+                turn.unlock();
+            }
         }
     }
 

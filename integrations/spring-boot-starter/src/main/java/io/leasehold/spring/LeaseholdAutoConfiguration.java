@@ -50,7 +50,8 @@ public final class LeaseholdAutoConfiguration {
     private static final String PAGES = " org.springframework.data.domain.*";
     private static final String WEB = "org.springframework.security.** org.springframework.util.* org.springframework.validation.*"
             + " org.springframework.context.support.DefaultMessageSourceResolvable org.springframework.web.servlet.FlashMap"
-            + " org.springframework.web.context.request.DestructionCallbackBindingListener java.net.URL";
+            + " org.springframework.web.context.request.DestructionCallbackBindingListener java.net.URL java.sql.*"
+            + " org.springframework.dao.* org.springframework.core.NestedRuntimeException";
     private static final Executor BACKGROUND = task -> Thread.ofVirtual().name("leasehold-spring").start(task);
 
     LeaseholdAutoConfiguration() {

@@ -6,8 +6,10 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteCache;
+import io.leasehold.structures.StructureInfo;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -35,9 +37,19 @@ final class NodeHealth implements HealthIndicator {
 
     private synchronized CompletableFuture<?> probe() {
         if (probe.isDone()) {
-            probe = CompletableFuture.supplyAsync(() -> client.describe("health"), background);
+            probe = CompletableFuture.runAsync(this::ask, background);
         }
         return probe;
+    }
+
+    private void ask() {
+        // Connecting fails for wrong credentials.
+        Object _ = client.session();
+        try {
+            Optional<StructureInfo> _ = client.describe("health");
+        } catch (AccessDeniedException _) {
+            // A node has responded, and the principal needs no right to that name.
+        }
     }
 
     @Override
@@ -46,10 +58,7 @@ final class NodeHealth implements HealthIndicator {
         try {
             Object _ = probe().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            // A principal need not have a right to that name.
-            if (!(e.getCause() instanceof AccessDeniedException) || caches.all().isEmpty()) {
-                troubles.put("nodes", String.valueOf(e.getCause()));
-            }
+            troubles.put("nodes", String.valueOf(e.getCause()));
         } catch (TimeoutException _) {
             troubles.put("nodes", "no response within " + timeout.toMillis() + " ms");
         } catch (InterruptedException _) {

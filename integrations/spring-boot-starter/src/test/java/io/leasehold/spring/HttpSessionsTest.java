@@ -93,11 +93,12 @@ class HttpSessionsTest {
         SharedSession session = a.findById(old);
         change(b, old, other -> other.setAttribute("cart", 1));
         String id = session.changeSessionId();
+        session.setAttribute("later", 2);
 
         a.save(session);
 
         assertThat(b.findById(old)).isNull();
-        assertThat(b.findById(id).<Integer>getAttribute("cart")).isOne();
+        assertThat(b.findById(id).getAttributeNames()).containsOnly(PRINCIPAL, "cart", "later");
         assertThat(b.findByPrincipalName("ann")).containsOnlyKeys(id);
     }
 
