@@ -79,7 +79,7 @@ final class ReadmeTest {
 
     private static List<Path> testSources() throws IOException {
         List<Path> sources = new ArrayList<>();
-        for (Path parent : List.of(ROOT, ROOT.resolve("verification"))) {
+        for (Path parent : List.of(ROOT, ROOT.resolve("integrations"), ROOT.resolve("verification"))) {
             try (DirectoryStream<Path> modules = Files.newDirectoryStream(parent, module -> Files.exists(module.resolve("src/test")))) {
                 for (Path module : modules) {
                     try (Stream<Path> files = Files.walk(module.resolve("src/test"))) {
