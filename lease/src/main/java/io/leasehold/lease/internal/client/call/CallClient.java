@@ -47,7 +47,7 @@ final class CallClient {
     private static final long PAUSE_NANOS = 200_000;
     /// Callers that were woken together tend to call again, so their requests share a write if they come within this time.
     private static final long GATHER_NANOS = 500_000;
-    /// Over shared memory a response comes sooner than a platform thread parks and wakes, so a caller that does not lead yields first.
+    /// Unless the link is far, parking and waking a platform thread cost more than its call, so a caller that does not lead yields first.
     private static final int YIELDS_MAX = 16;
 
     private final Callable<Pipe> connector;
@@ -211,8 +211,7 @@ final class CallClient {
 
     /// Waits for the call, and leads when it is asked to. Returns false if the deadline passes first.
     private boolean follow(BlockingCall call) {
-        CallsInFlight now = line;
-        int yields = isQuick && now != null && !now.pipe.isSocket() && !Thread.currentThread().isVirtual() ? YIELDS_MAX : 0;
+        int yields = isQuick && line != null && !isFar && !Thread.currentThread().isVirtual() ? YIELDS_MAX : 0;
         boolean wasInterrupted = false;
         while (call.isPromoted() || !call.isDone()) {
             if (call.isPromoted()) {
