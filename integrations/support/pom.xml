@@ -35,6 +35,11 @@
       <artifactId>objenesis</artifactId>
       <version>3.4</version>
     </dependency>
+    <!-- Bounds the descriptions of classes that a reader remembers. -->
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>caffeine</artifactId>
+    </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
     <dependency>
       <groupId>org.jspecify</groupId>

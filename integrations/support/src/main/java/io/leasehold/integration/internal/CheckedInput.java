@@ -21,14 +21,17 @@ public final class CheckedInput extends ObjectInputStream {
 
     private final Function<ObjectStreamClass, Class<?>> classes;
     private final UnaryOperator<@Nullable Object> resolver;
+    /// Without them the stream has Java's own form.
+    private final @Nullable ClassDescriptions descriptions;
     /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
     private long slotsLeft;
 
-    private CheckedInput(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver)
-            throws IOException {
+    private CheckedInput(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver,
+            @Nullable ClassDescriptions descriptions) throws IOException {
         super(new ByteArrayInputStream(bytes));
         this.classes = classes;
         this.resolver = resolver;
+        this.descriptions = descriptions;
         slotsLeft = (long) SLOTS_PER_BYTE * bytes.length;
         enableResolveObject(true);
         // The JVM's own filter stays in force.
@@ -40,11 +43,12 @@ public final class CheckedInput extends ObjectInputStream {
     /// @param classes loads a class, or refuses it by throwing
     /// @throws IllegalArgumentException if the bytes are malformed
     public static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes) {
-        return read(bytes, classes, part -> part);
+        return read(bytes, classes, part -> part, null);
     }
 
-    static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver) {
-        try (CheckedInput in = new CheckedInput(bytes, classes, resolver)) {
+    static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver,
+            @Nullable ClassDescriptions descriptions) {
+        try (CheckedInput in = new CheckedInput(bytes, classes, resolver, descriptions)) {
             return in.readObject();
         } catch (IOException | ClassNotFoundException e) {
             throw new IllegalArgumentException(e.toString(), e);
@@ -60,6 +64,11 @@ public final class CheckedInput extends ObjectInputStream {
     private ObjectInputFilter.Status limit(ObjectInputFilter.FilterInfo info) {
         slotsLeft -= Math.max(0, info.arrayLength());
         return info.depth() > DEPTH_MAX || slotsLeft < 0 ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.UNDECIDED;
+    }
+
+    @Override
+    protected ObjectStreamClass readClassDescriptor() throws IOException, ClassNotFoundException {
+        return descriptions == null ? super.readClassDescriptor() : descriptions.read(this);
     }
 
     /// A filter would see the class only after it was loaded.

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Turns the values of an application into bytes and back. Thread-safe.
 ///
-/// It is Java serialization, except that a listed record or bean need not be `Serializable`. A writer checks the classes too, so that it
-/// stores nothing that readers refuse.
+/// It is Java serialization with [ClassDescriptions], and a listed record or bean need not be `Serializable`. A writer checks the classes
+/// too, so that it stores nothing that readers refuse.
 public final class ObjectValues {
     /// The JDK's values and collections. None of them runs code that the bytes choose.
     private static final String JDK = "java.lang.* java.util.* java.util.concurrent.* java.util.concurrent.atomic.* java.math.* java.time.*"
@@ -41,6 +41,7 @@ public final class ObjectValues {
     private final ListedClasses serializable;
     /// Holds only classes that have passed the check and were found.
     private final Map<String, Class<?>> loaded = new ConcurrentHashMap<>();
+    private final ClassDescriptions descriptions = new ClassDescriptions(this::check);
 
     /// What a stream has in place of an object that is not `Serializable`.
     private static final class Parts implements Serializable {
@@ -113,19 +114,19 @@ public final class ObjectValues {
     /// @throws IllegalArgumentException if the bytes are malformed, name a class that is not listed, or come from another form of a class
     public @Nullable Object decode(byte[] bytes) {
         try {
-            return CheckedInput.read(bytes, this::classOf, part -> part instanceof Parts parts ? join(parts) : part);
+            return CheckedInput.read(bytes, stored -> load(stored.getName()), part -> part instanceof Parts parts ? join(parts) : part,
+                    descriptions);
         } catch (RuntimeException | LinkageError e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 
-    private Class<?> classOf(ObjectStreamClass stored) {
+    private void check(ObjectStreamClass stored) {
         Class<?> type = load(stored.getName());
         // Java serialization would give a new component of a record the value null.
         Preconditions.checkArgument(!type.isRecord() || stored.getFields().length == 0 || componentsOf(type).equals(
                 Stream.of(stored.getFields()).map(ObjectStreamField::getName).collect(Collectors.toSet())),
                 "%s was stored with other components", type.getName());
-        return type;
     }
 
     private static Set<String> componentsOf(Class<?> type) {
@@ -162,6 +163,11 @@ public final class ObjectValues {
             super(out);
             this.onPlain = onPlain;
             enableReplaceObject(true);
+        }
+
+        @Override
+        protected void writeClassDescriptor(ObjectStreamClass description) throws IOException {
+            ClassDescriptions.write(description, this);
         }
 
         @Override

@@ -47,6 +47,13 @@ class ObjectValuesTest {
     private record PlainNew(Integer name) {
     }
 
+    private static final class Counts implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        int kept = 10;
+        int added = 1;
+    }
+
     private static final class Bean {
         final List<Object> parts = new ArrayList<>();
     }
@@ -106,6 +113,15 @@ class ObjectValuesTest {
             assertThatThrownBy(() -> values.decode(ofAnotherRelease)).hasMessageContaining("New was stored with other");
         }
         assertThat(List.of(new New("a", 1), new PlainNew(1))).allMatch(value -> value.equals(values.decode(values.encode(value))));
+    }
+
+    @Test
+    void aSerializableBeanIsReadInTheFormsOfTwoReleases() {
+        byte[] current = values.encode(new Counts());
+        byte[] former = new String(current, StandardCharsets.ISO_8859_1).replace("added", "aside").getBytes(StandardCharsets.ISO_8859_1);
+
+        assertThat(List.of(current, former, current, former)).map(bytes -> (Counts) values.decode(bytes))
+                .map(counts -> counts.kept + counts.added).containsExactly(11, 10, 11, 10);
     }
 
     @Test

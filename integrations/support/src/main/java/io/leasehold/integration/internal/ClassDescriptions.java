@@ -1,0 +1,81 @@
+package io.leasehold.integration.internal;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.io.InvalidClassException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+
+/// Writes and reads the descriptions of classes within a serialized value. Thread-safe.
+///
+/// Java's own form refers to earlier parts of the stream, so a reader must parse it each time, which is most of the work for a small
+/// value. Here each description is a stream of its own behind a length of two bytes, and a reader recognises one that it has seen.
+final class ClassDescriptions {
+    private static final int BYTES_MAX = 0xffff;
+    private static final int KNOWN_BYTES_MAX = 1 << 20;
+
+    private final Consumer<ObjectStreamClass> check;
+    private final Cache<String, ObjectStreamClass> known = Caffeine.newBuilder().executor(Runnable::run).maximumWeight(KNOWN_BYTES_MAX)
+            .<String, ObjectStreamClass>weigher((bytes, _) -> bytes.length()).build();
+
+    /// @param check sees each new description, and refuses it by throwing
+    ClassDescriptions(Consumer<ObjectStreamClass> check) {
+        this.check = check;
+    }
+
+    static void write(ObjectStreamClass description, DataOutput to) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (Printer printer = new Printer(bytes)) {
+            printer.print(description);
+        }
+        if (bytes.size() > BYTES_MAX) {
+            throw new InvalidClassException(description.getName(), "it has too many fields");
+        }
+        to.writeShort(bytes.size());
+        to.write(bytes.toByteArray());
+    }
+
+    ObjectStreamClass read(DataInput from) throws IOException, ClassNotFoundException {
+        byte[] bytes = new byte[from.readUnsignedShort()];
+        from.readFully(bytes);
+        String key = new String(bytes, StandardCharsets.ISO_8859_1);
+        ObjectStreamClass description = known.getIfPresent(key);
+        if (description == null) {
+            try (Parser parser = new Parser(bytes)) {
+                description = parser.parse();
+            }
+            check.accept(description);
+            known.put(key, description);
+        }
+        return description;
+    }
+
+    private static final class Printer extends ObjectOutputStream {
+        Printer(ByteArrayOutputStream bytes) throws IOException {
+            super(bytes);
+        }
+
+        void print(ObjectStreamClass description) throws IOException {
+            writeClassDescriptor(description);
+        }
+    }
+
+    /// It reads only names and flags, and loads no class.
+    private static final class Parser extends ObjectInputStream {
+        Parser(byte[] bytes) throws IOException {
+            super(new ByteArrayInputStream(bytes));
+        }
+
+        ObjectStreamClass parse() throws IOException, ClassNotFoundException {
+            return readClassDescriptor();
+        }
+    }
+}
