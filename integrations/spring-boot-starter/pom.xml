@@ -119,6 +119,20 @@
       <version>4.2.0</version>
       <scope>test</scope>
     </dependency>
+    <!-- What HitSpeed compares with, in Spring Boot's versions. -->
+    <dependency>
+      <groupId>org.springframework.data</groupId>
+      <artifactId>spring-data-redis</artifactId>
+      <version>4.2.0</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Its default driver. -->
+    <dependency>
+      <groupId>io.lettuce</groupId>
+      <artifactId>lettuce-core</artifactId>
+      <version>7.8.0.RELEASE</version>
+      <scope>test</scope>
+    </dependency>
     <!-- The database of the tests. -->
     <dependency>
       <groupId>com.h2database</groupId>

@@ -1,0 +1,167 @@
+package io.leasehold.spring;
+
+import com.google.common.base.Preconditions;
+import com.google.common.math.Quantiles;
+import io.leasehold.lease.NodeMain;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Ports;
+import java.io.IOException;
+import java.io.Serializable;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+/// Measures the hits of a `@Cacheable` method over TCP, beside Spring Data Redis with Lettuce. Each has a server process, an application
+/// process and its default settings, and they take turns. The argument names the Redis server's program.
+final class HitSpeed {
+    private static final int THREADS = 16;
+    private static final int KEYS = 2000;
+    private static final int WARM_UP_TURNS = 15;
+    private static final int TURNS = 9;
+    private static final Duration TURN = Duration.ofSeconds(1);
+    private static final String RESULT = "hits a second: ";
+
+    enum Value { RECORD, TEXT, TEN_RECORDS }
+
+    /// Redis's default encoding needs `Serializable`.
+    record Book(String title, int edition, UUID copy) implements Serializable {
+    }
+
+    private HitSpeed() {
+    }
+
+    public static void main(String[] args) throws Exception {
+        int nodePort = Ports.unused();
+        int redisPort = Ports.unused();
+        try {
+            serve(nodePort, Jvm.of(NodeMain.class).arguments("--memory", "256m", "--port", "" + nodePort).builder());
+            serve(redisPort, new ProcessBuilder(args[0], "--bind", "127.0.0.1", "--port", "" + redisPort, "--save", ""));
+            Process leasehold = Jvm.of(Application.class).arguments("leasehold", "" + nodePort).start();
+            Process redis = Jvm.of(Application.class).arguments("redis", "" + redisPort).start();
+            for (Value value : Value.values()) {
+                compare(value, leasehold, redis);
+            }
+        } finally {
+            ProcessHandle.current().children().forEach(ProcessHandle::destroy);
+        }
+    }
+
+    private static void serve(int port, ProcessBuilder server) throws IOException {
+        Process _ = server.redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Await.until(Duration.ofMinutes(1), "the server listens", () -> {
+            try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                return true;
+            } catch (IOException _) {
+                return false;
+            }
+        });
+    }
+
+    private static void compare(Value value, Process leasehold, Process redis) throws IOException {
+        List<Double> rates = new ArrayList<>();
+        List<Double> ratios = new ArrayList<>();
+        for (int turn = -WARM_UP_TURNS; turn < TURNS; turn++) {
+            double ours = turnOf(leasehold, value);
+            double theirs = turnOf(redis, value);
+            if (turn >= 0) {
+                rates.add(ours);
+                ratios.add(ours / theirs);
+            }
+        }
+        System.out.printf(Locale.ROOT, "%-12s %,8.0f hits a second, %.2f times Spring Data Redis (%.2f to %.2f)%n", value,
+                Quantiles.median().compute(rates), Quantiles.median().compute(ratios), Collections.min(ratios), Collections.max(ratios));
+    }
+
+    private static double turnOf(Process application, Value value) throws IOException {
+        application.outputWriter().append(value + "\n").flush();
+        return Double.parseDouble(application.inputReader().lines().filter(line -> line.startsWith(RESULT)).findFirst().orElseThrow()
+                .substring(RESULT.length()));
+    }
+
+    static class Library {
+        @Cacheable("books")
+        public Object find(String kind, int number) {
+            return switch (Value.valueOf(kind)) {
+                case RECORD -> book(number);
+                case TEXT -> book(number).toString();
+                case TEN_RECORDS -> IntStream.range(number, number + 10).mapToObj(Library::book).toList();
+            };
+        }
+
+        private static Book book(int number) {
+            return new Book("The title of book " + number, number, UUID.randomUUID());
+        }
+    }
+
+    /// Runs a turn for each line of its input.
+    @EnableCaching
+    @AutoConfigurationPackage
+    static final class Application {
+        public static void main(String[] args) throws Exception {
+            try (AnnotationConfigApplicationContext context = start(args[0], Integer.parseInt(args[1]));
+                    ExecutorService pool = Executors.newFixedThreadPool(THREADS)) {
+                for (String kind = IO.readln(); kind != null; kind = IO.readln()) {
+                    IO.println(RESULT + turn(context.getBean(Library.class), kind, pool));
+                }
+            }
+        }
+
+        private static AnnotationConfigApplicationContext start(String subject, int port) {
+            AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+            context.register(Application.class, Library.class);
+            if (subject.equals("redis")) {
+                context.registerBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory("127.0.0.1", port));
+                context.registerBean(CacheManager.class, () -> RedisCacheManager.create(context.getBean(LettuceConnectionFactory.class)));
+            } else {
+                // The starter's own client would choose shared memory on one host.
+                context.registerBean(Leasehold.class, () -> Leasehold.builder().nodes("127.0.0.1:" + port)
+                        .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect());
+                context.register(LeaseholdAutoConfiguration.class);
+            }
+            context.refresh();
+            return context;
+        }
+
+        private static double turn(Library library, String kind, ExecutorService pool) throws Exception {
+            List<Object> expected = IntStream.range(0, KEYS).mapToObj(number -> library.find(kind, number)).toList();
+            long startNanos = System.nanoTime();
+            Callable<Long> loop = () -> {
+                long calls = 0;
+                for (; System.nanoTime() - startNanos < TURN.toNanos(); calls++) {
+                    int number = ThreadLocalRandom.current().nextInt(KEYS);
+                    // Each run of the method makes another value.
+                    Preconditions.checkState(library.find(kind, number).equals(expected.get(number)), "a call was no hit");
+                }
+                return calls;
+            };
+            long hits = 0;
+            for (Future<Long> ended : pool.invokeAll(Collections.nCopies(THREADS, loop))) {
+                hits += ended.get();
+            }
+            return 1e9 * hits / (System.nanoTime() - startNanos);
+        }
+    }
+}
