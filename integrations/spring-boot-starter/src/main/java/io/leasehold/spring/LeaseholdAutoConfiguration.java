@@ -5,6 +5,7 @@ import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
 import io.leasehold.structures.Leasehold;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -12,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -84,10 +86,21 @@ public final class LeaseholdAutoConfiguration {
     @ConditionalOnBooleanProperty(name = "leasehold.cache.enabled", matchIfMissing = true)
     @ConditionalOnProperty(name = "spring.cache.type", havingValue = "leasehold", matchIfMissing = true)
     SpringCaches cacheManager(FailSafeCaches stores, ApplicationContext context) {
-        SpringCaches caches = new SpringCaches(stores, valuesOf(stores, "org.springframework.util.*", context), BACKGROUND);
+        SpringCaches caches = new SpringCaches(stores, valuesOf(stores, "org.springframework.util.*", context), BACKGROUND,
+                new SecureRandom()::nextLong);
         Binder.get(context.getEnvironment()).bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .ifBound(names -> names.forEach(caches::getCache));
         return caches;
+    }
+
+    @Bean
+    @ConditionalOnBean(SpringCaches.class)
+    SmartInitializingSingleton leaseholdCacheableCalls(ObjectProvider<CacheAspectSupport> aspects) {
+        return () -> aspects.forEach(aspect -> {
+            // The aspect chooses its resolver in this step, which may not have run yet.
+            aspect.afterSingletonsInstantiated();
+            aspect.setCacheResolver(CacheableCall.around(Objects.requireNonNull(aspect.getCacheResolver())));
+        });
     }
 
     @Configuration(proxyBeanMethods = false)

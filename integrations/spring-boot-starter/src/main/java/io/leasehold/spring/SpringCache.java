@@ -5,6 +5,8 @@ import io.leasehold.integration.internal.ObjectKeys;
 import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.RemoteCache;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -21,20 +24,27 @@ import org.springframework.cache.support.SimpleValueWrapper;
 
 /// One of Spring's caches. What it cannot read is a miss, and what it cannot store goes uncached. Thread-safe.
 final class SpringCache implements Cache {
+    /// A method that throws leaves its [ticket][CacheableCall] behind, and one that takes longer than this goes uncached.
+    private static final Duration TICKET_LIFE = Duration.ofHours(1);
+    /// No encoded value begins with this byte.
+    private static final byte TICKET_MARK = 0;
+
     final FailSafeCache store;
+    final Executor background;
     final LongAdder hits = new LongAdder();
     final LongAdder misses = new LongAdder();
     final LongAdder puts = new LongAdder();
 
     private final String name;
     private final ObjectValues values;
-    private final Executor background;
+    private final LongSupplier random;
 
-    SpringCache(String name, FailSafeCache store, ObjectValues values, Executor background) {
+    SpringCache(String name, FailSafeCache store, ObjectValues values, Executor background, LongSupplier random) {
         this.name = name;
         this.store = store;
         this.values = values;
         this.background = background;
+        this.random = random;
     }
 
     @Override
@@ -69,7 +79,7 @@ final class SpringCache implements Cache {
     /// Removes what it cannot decode, so that a loader gets the key.
     private @Nullable ValueWrapper decode(String key, byte @Nullable [] bytes) {
         try {
-            return bytes == null ? null : new SimpleValueWrapper(values.decode(bytes));
+            return bytes == null || isTicket(bytes) ? null : new SimpleValueWrapper(values.decode(bytes));
         } catch (IllegalArgumentException e) {
             store.warnings.warn("cannot decode an entry", e);
             Boolean _ = store.read(entries -> entries.asMap().remove(key, bytes));
@@ -81,6 +91,43 @@ final class SpringCache implements Cache {
         ValueWrapper found = key == null ? null : decode(key, store.read(entries -> entries.get(key)));
         (found == null ? misses : hits).increment();
         return found;
+    }
+
+    private static boolean isTicket(byte @Nullable [] bytes) {
+        return bytes != null && bytes.length == 1 + Long.BYTES && bytes[0] == TICKET_MARK;
+    }
+
+    /// Returns the ticket in the entry, which all callers share until that changes. It is `null` if the caller must store nothing.
+    byte @Nullable [] takeTicket(Object key) {
+        String text = textOf(key);
+        byte[] fresh = ByteBuffer.allocate(1 + Long.BYTES).put(TICKET_MARK).putLong(random.getAsLong()).array();
+        return text == null ? null : store.read(entries -> {
+            byte[] present = entries.asMap().putIfAbsent(text, fresh, TICKET_LIFE);
+            return present == null ? fresh : isTicket(present) ? present : null;
+        });
+    }
+
+    /// Stores a value if the entry still has the ticket.
+    void fill(Object key, byte[] ticket, @Nullable Object value) {
+        String text = textOf(key);
+        byte[] bytes = encode(value);
+        try {
+            if (text != null && bytes != null && Boolean.TRUE.equals(store.read(entries -> entries.asMap().replace(text, ticket, bytes)))) {
+                puts.increment();
+            }
+        } catch (IllegalArgumentException e) {
+            store.warnings.warn("does not store a value", e);
+        }
+    }
+
+    /// Repeats an operation that fills an absent entry and returns a present one, for as long as a ticket is in its way.
+    private static byte @Nullable [] pastTickets(RemoteCache<String, byte[]> entries, String key, Supplier<byte @Nullable []> operation) {
+        byte[] present = operation.get();
+        while (present != null && isTicket(present)) {
+            boolean _ = entries.asMap().remove(key, present);
+            present = operation.get();
+        }
+        return present;
     }
 
     @Override
@@ -115,7 +162,7 @@ final class SpringCache implements Cache {
             };
             byte[] bytes = null;
             try {
-                bytes = entries.get(text, load);
+                bytes = pastTickets(entries, text, () -> entries.get(text, load));
             } catch (LeaseException e) {
                 store.warnings.warn("refuses a load", e);
             }
@@ -181,7 +228,8 @@ final class SpringCache implements Cache {
         String text = textOf(key);
         byte[] bytes = encode(value);
         try {
-            return text == null || bytes == null ? get(key) : decode(text, store.read(entries -> entries.asMap().putIfAbsent(text, bytes)));
+            return text == null || bytes == null ? get(key)
+                    : decode(text, store.read(entries -> pastTickets(entries, text, () -> entries.asMap().putIfAbsent(text, bytes))));
         } catch (IllegalArgumentException e) {
             store.warnings.warn("does not store a value", e);
             return get(key);
@@ -190,14 +238,18 @@ final class SpringCache implements Cache {
 
     @Override
     public void evict(Object key) {
-        boolean _ = evictIfPresent(key);
+        String text = textOf(key);
+        boolean _ = text != null && store.change(Set.of(text), entries -> entries.remove(text));
     }
 
     @Override
     public boolean evictIfPresent(Object key) {
         String text = textOf(key);
         AtomicBoolean wasPresent = new AtomicBoolean();
-        return text != null && store.change(Set.of(text), entries -> wasPresent.set(entries.remove(text))) && wasPresent.get();
+        return text != null && store.change(Set.of(text), entries -> {
+            byte[] removed = entries.asMap().remove(text);
+            wasPresent.set(removed != null && !isTicket(removed));
+        }) && wasPresent.get();
     }
 
     @Override

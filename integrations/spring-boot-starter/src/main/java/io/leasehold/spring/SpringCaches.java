@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.springframework.cache.CacheManager;
 
 /// The cache manager, which makes each cache when it is first wanted. Thread-safe.
@@ -18,13 +19,15 @@ final class SpringCaches implements CacheManager {
     private final FailSafeCaches stores;
     private final ObjectValues values;
     private final Executor background;
+    private final LongSupplier random;
     private final Map<String, SpringCache> caches = new ConcurrentHashMap<>();
     private final List<Consumer<SpringCache>> watchers = new ArrayList<>();
 
-    SpringCaches(FailSafeCaches stores, ObjectValues values, Executor background) {
+    SpringCaches(FailSafeCaches stores, ObjectValues values, Executor background, LongSupplier random) {
         this.stores = stores;
         this.values = values;
         this.background = background;
+        this.random = random;
     }
 
     @Override
@@ -36,7 +39,7 @@ final class SpringCaches implements CacheManager {
     private synchronized SpringCache create(String name) {
         SpringCache cache = caches.get(name);
         if (cache == null) {
-            cache = new SpringCache(name, stores.get(name, FORMAT), values, background);
+            cache = new SpringCache(name, stores.get(name, FORMAT), values, background, random);
             caches.put(name, cache);
             for (Consumer<SpringCache> watcher : watchers) {
                 watcher.accept(cache);

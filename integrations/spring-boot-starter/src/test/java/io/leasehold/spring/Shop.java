@@ -4,6 +4,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
@@ -42,6 +43,14 @@ class Shop {
         @Cacheable(cacheNames = "books", key = "#key", sync = true)
         public CompletableFuture<Object> laterOnce(Object key, Supplier<Object> result) {
             return CompletableFuture.supplyAsync(result);
+        }
+
+        @CacheEvict("books")
+        public void forget(Object key) {
+        }
+
+        @CacheEvict(cacheNames = "books", allEntries = true)
+        public void forgetAll() {
         }
 
         @CachePut(cacheNames = "books", key = "#key")

@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -100,6 +101,61 @@ class StarterTest {
                 assertThat(b.plain("old", () -> value)).isSameAs(value);
             }
             assertThat(a.find("a lambda is no key", FRESH)).isNotEqualTo(a.find("a lambda is no key", FRESH));
+        });
+    }
+
+    @Test
+    void aChangeDuringAMethodKeepsItsResultOut() {
+        inTwo((a, b) -> methodsOf(a).forEach(method -> {
+            for (Runnable change : List.<Runnable>of(() -> b.forget("key"), b::forgetAll, () -> b.replace("key", "new"))) {
+                b.forgetAll();
+                assertThat(method.apply("key", () -> {
+                    change.run();
+                    return "old";
+                })).isEqualTo("old");
+                assertThat(b.plain("key", () -> "new")).isEqualTo("new");
+                assertThat(method.apply("key", FRESH)).isEqualTo("new");
+            }
+        }));
+    }
+
+    @Test
+    void busyReadersGetNeitherNullNorWhatAnEvictionHasRemoved() {
+        inTwo((a, b) -> {
+            int last = 300;
+            AtomicInteger database = new AtomicInteger();
+            List<CompletableFuture<Void>> readers = methodsOf(a).stream().map(method -> CompletableFuture.runAsync(() -> {
+                while (database.get() < last) {
+                    assertThat(method.apply("key", database::get)).isNotNull();
+                }
+            }, Thread.ofPlatform().daemon()::start)).toList();
+            try {
+                for (int version = 1; version < last; version++) {
+                    database.set(version);
+                    (version % 5 == 0 ? (Runnable) b::forgetAll : (Runnable) () -> b.forget("key")).run();
+                    assertThat(b.replace("put after it", version)).isEqualTo(a.plain("put after it", FRESH));
+                    assertThat(b.plain("key", database::get)).isEqualTo(version);
+                }
+            } finally {
+                database.set(last);
+            }
+            readers.forEach(CompletableFuture::join);
+        });
+    }
+
+    @Test
+    void aMethodThatHasThrownLeavesAnAbsentEntry() {
+        SHOP.withPropertyValues("leasehold.embedded=true").run(context -> {
+            Shop.Library library = context.getBean(Shop.Library.class);
+            SpringCache cache = context.getBean(SpringCaches.class).getCache("books");
+            IntStream.range(0, 6).forEach(key -> assertThatThrownBy(() -> library.plain(key, () -> Math.negateExact(Long.MIN_VALUE)))
+                    .isInstanceOf(ArithmeticException.class));
+
+            IntStream.range(0, 4).forEach(key -> assertThat(methodsOf(library).get(key).apply(key, FRESH)).isEqualTo(cache.get(key).get()));
+            assertThat(cache.get(4)).isNull();
+            assertThat(cache.evictIfPresent(4)).isFalse();
+            assertThat(cache.putIfAbsent(5, "a")).isNull();
+            assertThat(cache.get(5).get()).isEqualTo("a");
         });
     }
 
