@@ -183,6 +183,27 @@ enum Attack {
                 deaf.path().flood();
             }
         }
+    },
+    /// Calls on guessed targets, writes that pose as queries, and damaged operations.
+    CALLS("forged calls") {
+        @Override
+        void round(Siege siege, RandomGenerator random) throws IOException {
+            new StreamAttacks(siege, random).forgeCalls();
+        }
+    },
+    /// Streams of others' sessions, damaged frames, and a flood of calls whose responses nobody reads.
+    STREAMS("damaged and unread streams") {
+        @Override
+        void round(Siege siege, RandomGenerator random) throws IOException {
+            new StreamAttacks(siege, random).abuseStreams();
+        }
+    },
+    /// Streams for another member, false lengths, unfinished messages and random Raft messages.
+    MEMBERS("damaged streams of members") {
+        @Override
+        void round(Siege siege, RandomGenerator random) throws IOException {
+            new StreamAttacks(siege, random).abuseMemberStreams();
+        }
     };
 
     private static final int TRIES = 64;
@@ -197,6 +218,10 @@ enum Attack {
 
     String title() {
         return title;
+    }
+
+    boolean needsStreams() {
+        return this == CALLS || this == STREAMS || this == MEMBERS;
     }
 
     /// Attacks for a while.

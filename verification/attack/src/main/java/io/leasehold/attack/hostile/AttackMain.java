@@ -1,11 +1,15 @@
 package io.leasehold.attack.hostile;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.Mutation;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -14,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,6 +47,9 @@ public final class AttackMain implements Callable<Integer> {
             description = "how the node's device lies, to see that it is noticed: ${COMPLETION-CANDIDATES}")
     private Mutation planted = Mutation.NONE;
 
+    @Option(names = "--without-policy", description = "let the intruders call everything, to see that it is noticed")
+    private boolean withoutPolicy;
+
     @Option(names = "--only", split = ",", description = "only these attacks: ${COMPLETION-CANDIDATES}")
     private List<Attack> only = List.of(Attack.values());
 
@@ -66,19 +74,6 @@ public final class AttackMain implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         long chosen = seed == 0 ? new SplittableRandom().nextLong(1_000_000_000) : seed;
-        // The attackers stand for other machines: they get a processor of their own, if there are two.
-        try (Neighbour victim = Neighbour.start(VictimMain.class, !anySpeed, planted.name(), timeouts.session().toString())) {
-            EndpointAddress node = EndpointAddress.parse(victim.line());
-            try (Neighbour honest = Neighbour.start(HonestMain.class, !anySpeed, node.toString())) {
-                if (!anySpeed) {
-                    Neighbour.leaveTheirProcessor();
-                }
-                return attack(new SplittableRandom(chosen), chosen, node, victim, honest);
-            }
-        }
-    }
-
-    private int attack(SplittableRandom chance, long chosen, EndpointAddress node, Neighbour victim, Neighbour honest) throws IOException {
         out.printf("attacking a node for %.0f s a kind, seed %d%n", seconds, chosen);
         if (!anySpeed) {
             out.println("""
@@ -86,18 +81,49 @@ public final class AttackMain implements Callable<Integer> {
                     counts, since the node's JVM compiles what it has not done before; then the client's speed is compared in turns with
                     that while nobody attacks.""");
         }
+        Map<Boolean, List<Attack>> byStreams = only.stream().collect(Collectors.partitioningBy(Attack::needsStreams));
+        String term = timeouts.session().toString();
+        Path data = Files.createTempDirectory("leasehold-attack");
+        try {
+            return Math.max(besiege(byStreams.get(false), chosen, HonestMain.class, VictimMain.class, planted.name(), term),
+                    besiege(byStreams.get(true), chosen, HonestCallerMain.class, DurableVictimMain.class, data.toString(), term,
+                            Boolean.toString(withoutPolicy)));
+        } finally {
+            MoreFiles.deleteRecursively(data, RecursiveDeleteOption.ALLOW_INSECURE);
+        }
+    }
+
+    private int besiege(List<Attack> attacks, long chosen, Class<?> client, Class<?> server, String... arguments) throws IOException {
+        if (attacks.isEmpty()) {
+            return 0;
+        }
+        // The attackers stand for other machines: they get a processor of their own, if there are two.
+        try (Neighbour victim = Neighbour.start(server, !anySpeed, arguments)) {
+            EndpointAddress node = EndpointAddress.parse(victim.line());
+            try (Neighbour honest = Neighbour.start(client, !anySpeed, node.toString())) {
+                if (!anySpeed) {
+                    Neighbour.leaveTheirProcessor();
+                }
+                return attack(attacks, new SplittableRandom(chosen), node, victim, honest);
+            }
+        }
+    }
+
+    private int attack(List<Attack> attacks, SplittableRandom chance, EndpointAddress node, Neighbour victim, Neighbour honest) {
+        speeds.clear();
         out.printf("%n%-34s %10s  %s%n", "attack", "tries", anySpeed ? "" : "speed of an honest session");
         Await.until(START, "the honest client works", () -> Long.parseLong(honest.ask()) > 0);
-        Await.until(START, "the honest client has its spare queue pairs", () -> victim.ask().endsWith(" " + QUEUE_PAIRS + " queue pairs"));
+        Await.until(START, "the honest client has its spare queue pairs",
+                () -> attacks.getFirst().needsStreams() || victim.ask().endsWith(" " + QUEUE_PAIRS + " queue pairs"));
         String before = victim.ask();
         FirstProcessor processor = new FirstProcessor(List.of(victim.process(), honest.process()));
         boolean lives = true;
         Siege siege = new Siege(node, timeouts);
         try (siege) {
-            for (Attack attack : anySpeed ? List.<Attack>of() : only) {
+            for (Attack attack : anySpeed ? List.<Attack>of() : attacks) {
                 lives &= run(attack, siege, chance.split(), duration(0.5));
             }
-            for (Attack attack : only) {
+            for (Attack attack : attacks) {
                 lives &= anySpeed ? run(attack, siege, chance.split(), duration(1))
                         : compare(attack, siege, chance.split(), honest, processor);
                 out.printf("%-34s %,10d  %s%n", attack.title(), siege.tries(attack),

@@ -16,9 +16,11 @@ record Neighbour(Process process, BufferedReader output, Writer input) implement
     private static final Path TASKSET = Path.of("/usr/bin/taskset");
     /// So little that whoever could make it grow would end it.
     private static final String HEAP = "-Xmx96m";
+    /// Counted before this process leaves the first one.
+    private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
     private static boolean canPlace() {
-        return Runtime.getRuntime().availableProcessors() > 1 && Files.isExecutable(TASKSET);
+        return PROCESSORS > 1 && Files.isExecutable(TASKSET);
     }
 
     /// Starts it.
@@ -26,7 +28,8 @@ record Neighbour(Process process, BufferedReader output, Writer input) implement
     /// @param placed whether it is to run on the first processor alone
     static Neighbour start(Class<?> main, boolean placed, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(placed && canPlace() ? List.of(TASKSET.toString(), "-c", "0") : List.of());
-        Jvm jvm = Jvm.of(main).options(HEAP, "-XX:+ExitOnOutOfMemoryError", "-Djava.util.logging.config.file=/dev/null");
+        Jvm jvm = Jvm.of(main).options(HEAP, "-XX:+ExitOnOutOfMemoryError", "-Djava.util.logging.config.file=/dev/null",
+                "--sun-misc-unsafe-memory-access=allow");
         if (placed) {
             // The optimizing compiler would take minutes of their processor whenever something new happens.
             jvm.options("-XX:TieredStopAtLevel=1");
@@ -39,7 +42,7 @@ record Neighbour(Process process, BufferedReader output, Writer input) implement
     /// Has this process run on the other processors from now on.
     static void leaveTheirProcessor() throws IOException {
         if (canPlace()) {
-            new ProcessBuilder(TASKSET.toString(), "-a", "-c", "-p", "1-" + (Runtime.getRuntime().availableProcessors() - 1),
+            new ProcessBuilder(TASKSET.toString(), "-a", "-c", "-p", "1-" + (PROCESSORS - 1),
                     Long.toString(ProcessHandle.current().pid())).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
         }
     }
@@ -74,6 +77,6 @@ record Neighbour(Process process, BufferedReader output, Writer input) implement
 
     @Override
     public void close() {
-        process.destroyForcibly();
+        process.destroyForcibly().onExit().join();
     }
 }

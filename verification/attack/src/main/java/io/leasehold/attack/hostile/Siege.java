@@ -8,6 +8,7 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -47,6 +48,11 @@ final class Siege implements AutoCloseable {
     /// Another hostile client with a session.
     Intruder intruder() {
         return new Intruder(device, node, timeouts);
+    }
+
+    /// Connects a stream, or throws [RdmaException] if the node refuses it.
+    RawStream stream(byte[] privateData) {
+        return new RawStream(((SoftwareDevice) device).connectStream(node, privateData, timeouts.response()), timeouts.response());
     }
 
     /// An honest client comes, now.

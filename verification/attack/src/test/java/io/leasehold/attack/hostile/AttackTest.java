@@ -36,7 +36,14 @@ final class AttackTest {
         int status = attack(SECONDS, SEED, "--any-speed");
         assertThat(said.toString(StandardCharsets.UTF_8)).contains("accesses outside a lease 0, crashes and hangs 0")
                 .contains("leaks 0").endsWith("the node held\n");
-        assertThat(status).isZero();
+        assertThat(status).as(said.toString(StandardCharsets.UTF_8)).isZero();
+    }
+
+    @Test
+    void aNodeThatRunsForbiddenCallsIsFoundOut() {
+        int status = attack("--seconds=0", SEED, "--any-speed", "--without-policy", "--only", "CALLS");
+        assertThat(said.toString(StandardCharsets.UTF_8)).contains("a guessed id opened a map", "a reader has written");
+        assertThat(status).isEqualTo(1);
     }
 
     @ParameterizedTest

@@ -1,0 +1,180 @@
+package io.leasehold.attack.hostile;
+
+import com.google.common.base.Preconditions;
+import com.google.common.io.Closer;
+import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Ints;
+import io.leasehold.lease.internal.protocol.AwaitChange;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.protocol.ControlMessage;
+import io.leasehold.lease.internal.protocol.LeaseAccess;
+import io.leasehold.lease.internal.protocol.LeaseCopy;
+import io.leasehold.rdma.RdmaException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
+import io.leasehold.structures.internal.protocol.map.MapProtocol;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+
+/// The rounds of the attacks on a [DurableVictimMain].
+final class StreamAttacks {
+    private static final int TRIES = 64;
+    /// The ids of heaps are consecutive, so the secret one is among so many on either side of the intruder's own.
+    private static final int NEAR_IDS = 8;
+    private static final int UNREAD_CALLS = 20_000;
+    private static final int RAFT_METHODS = 6;
+    private static final byte[] OPEN = Bytes.concat(new byte[] {StructureCalls.VERSION, StructureCalls.OPEN},
+            StructureCalls.describe(StructureCalls.MAP, Codec.BYTES, Codec.BYTES));
+    private static final List<String> PROVIDERS = List.of(StructureCalls.PROVIDER, AwaitChange.PROVIDER, LeaseAccess.PROVIDER,
+            LeaseCopy.PROVIDER, Request.PROVIDER);
+
+    private final Siege siege;
+    private final RandomGenerator random;
+
+    StreamAttacks(Siege siege, RandomGenerator random) {
+        this.siege = siege;
+        this.random = random;
+    }
+
+    void forgeCalls() throws IOException {
+        for (boolean isForEngine : List.of(true, false)) {
+            try (Intruder thief = siege.intruder(); RawStream stream = siege.stream(hello(thief.id, isForEngine))) {
+                CalledMap own = CalledMap.open(stream, idOf(thief, DurableVictimMain.WRITABLE));
+                CalledMap readable = CalledMap.open(stream, idOf(thief, DurableVictimMain.READABLE));
+                Preconditions.checkState(own.isChangedBy(true, true, 1, value()), "a lawful write has failed, so the others prove nothing");
+                for (long id = own.id - NEAR_IDS; id <= own.id + NEAR_IDS; id++) {
+                    boolean isOpened = id != own.id && id != readable.id && isDone(stream.call(StructureCalls.PROVIDER, id, false, OPEN));
+                    siege.tried(Attack.CALLS, isOpened, () -> "a guessed id opened a map without any right");
+                }
+                for (int i = 0; i < TRIES; i++) {
+                    siege.tried(Attack.CALLS, readable.isChangedBy(i % 2 == 0, i % 4 < 2, i + 1, value()), () -> "a reader has written");
+                    byte[] _ = own.call(true, damaged(own.request(ChangeKind.PUT, true, i + 2, value())));
+                    siege.tried(Attack.CALLS, false, () -> "");
+                }
+            }
+        }
+    }
+
+    void abuseStreams() throws IOException {
+        try (Intruder thief = siege.intruder()) {
+            long own = idOf(thief, DurableVictimMain.WRITABLE);
+            UUID guess = new UUID(thief.id.getMostSignificantBits(), random.nextLong());
+            siege.tried(Attack.STREAMS, connects(hello(guess, true)), () -> "connected a stream in the name of session " + guess);
+            for (int i = 0; i < TRIES; i++) {
+                try (RawStream stream = siege.stream(hello(thief.id, i % 2 == 0))) {
+                    byte[] frames = RawStream.request(0, PROVIDERS.get(i % PROVIDERS.size()), own, random.nextBoolean(), OPEN);
+                    boolean _ = stream.offer(damaged(Bytes.concat(frames, frames)));
+                    siege.tried(Attack.STREAMS, false, () -> "");
+                }
+            }
+            try (RawStream deaf = siege.stream(hello(thief.id, random.nextBoolean()))) {
+                byte[] read = CalledMap.open(deaf, own).request(ChangeKind.GET, false, 0, new byte[0]);
+                for (int i = 0; i < UNREAD_CALLS && deaf.offer(RawStream.request(i, StructureCalls.PROVIDER, own, false, read)); i++) {
+                    siege.tried(Attack.STREAMS, false, () -> "");
+                }
+                siege.newcomer();
+            }
+        }
+    }
+
+    /// The node does not authenticate, and so takes the attacker for a member that is broken.
+    void abuseMemberStreams() throws IOException {
+        siege.tried(Attack.MEMBERS, connects(greeting(1)), () -> "node 0 took a stream that was meant for node 1");
+        try (Closer unfinished = Closer.create()) {
+            for (int i = 0; i < TRIES; i++) {
+                RawStream stream = siege.stream(greeting(0));
+                unfinished.register(stream::close);
+                switch (i % 4) {
+                    case 0 -> siege.tried(Attack.MEMBERS, stream.offer(Ints.toByteArray(random.nextInt() | 1 << 30)) && stream.isAnswered(),
+                            () -> "a message of over a gibibyte got a response");
+                    case 1 -> {
+                        // Together these lengths would fill the node's heap.
+                        boolean _ = stream.offer(Bytes.concat(Ints.toByteArray(4 << 20), value()));
+                        siege.tried(Attack.MEMBERS, false, () -> "");
+                    }
+                    default -> {
+                        byte[] raft = new Request(0, random.nextInt(3), new Request.Raft(random.nextInt(RAFT_METHODS), value())).encode();
+                        byte[] message = i % 4 == 2 ? raft : damaged(raft);
+                        boolean _ = stream.offer(Bytes.concat(Ints.toByteArray(message.length), message)) && stream.isAnswered();
+                        siege.tried(Attack.MEMBERS, false, () -> "");
+                    }
+                }
+            }
+            siege.newcomer();
+        }
+    }
+
+    private boolean connects(byte[] privateData) throws IOException {
+        try (RawStream _ = siege.stream(privateData)) {
+            return true;
+        } catch (RdmaException _) {
+            return false;
+        }
+    }
+
+    private static byte[] hello(UUID session, boolean isForEngine) {
+        return new ConnectionHello(ConnectionHello.Role.STREAM, isForEngine ? ConnectionHello.FOR_ENGINE : 0, session).encode();
+    }
+
+    private byte[] greeting(int to) {
+        return Bytes.concat("LHMEMB\0\1".getBytes(StandardCharsets.US_ASCII), Ints.toByteArray(random.nextInt(-1, 3)),
+                Ints.toByteArray(to));
+    }
+
+    private static long idOf(Intruder intruder, String name) {
+        return intruder.expect(ControlMessage.Heap.class, new ControlMessage.OpenHeap(name, 0, false)).heap();
+    }
+
+    private static boolean isDone(byte[] response) {
+        return response.length > 0 && response[0] == StructureCalls.DONE;
+    }
+
+    private byte[] value() {
+        byte[] value = new byte[2 * Long.BYTES];
+        random.nextBytes(value);
+        return value;
+    }
+
+    private byte[] damaged(byte[] bytes) {
+        byte[] copy = Arrays.copyOf(bytes, random.nextInt(4) == 0 ? random.nextInt(1, bytes.length) : bytes.length);
+        copy[random.nextInt(copy.length)] = (byte) random.nextInt();
+        return copy;
+    }
+
+    /// A handle at the resident engine, of which it uses one key.
+    private record CalledMap(RawStream stream, long id, long handle) {
+        static CalledMap open(RawStream stream, long id) throws IOException {
+            byte[] response = stream.call(StructureCalls.PROVIDER, id, false, OPEN);
+            Preconditions.checkState(isDone(response), "the node refuses a map that the intruder may read");
+            return new CalledMap(stream, id, ByteBuffer.wrap(response).getLong(1));
+        }
+
+        byte[] call(boolean isUpdate, byte[] request) throws IOException {
+            return stream.call(StructureCalls.PROVIDER, id, isUpdate, request);
+        }
+
+        /// Sends a write, which its frame or its payload may pass off as a query.
+        boolean isChangedBy(boolean isUpdateInFrame, boolean isUpdateInPayload, long sequence, byte[] value) throws IOException {
+            byte[] _ = call(isUpdateInFrame, request(ChangeKind.SET, isUpdateInPayload, sequence, value));
+            return Bytes.indexOf(call(false, request(ChangeKind.GET, false, 0, new byte[0])), value) >= 0;
+        }
+
+        byte[] request(ChangeKind kind, boolean isUpdate, long sequence, byte[] value) {
+            ByteBuffer bytes = ByteBuffer.allocate(StructureCalls.headerBytes(isUpdate) + MapProtocol.TIME_BYTES + 1
+                    + MapProtocol.OPERATION_BYTES + 1 + value.length);
+            bytes.put(StructureCalls.VERSION).put(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY).putLong(handle);
+            if (isUpdate) {
+                bytes.put((byte) 0).putLong(sequence);
+            }
+            return bytes.put(new byte[MapProtocol.TIME_BYTES]).put((byte) 1).put((byte) MapProtocol.KINDS.indexOf(kind)).putLong(0)
+                    .putInt(1).put((byte) 'k').putInt(value.length).put(value).array();
+        }
+    }
+}
