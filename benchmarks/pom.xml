@@ -23,6 +23,8 @@
     <jetcd.version>0.8.5</jetcd.version>
     <lettuce.version>6.8.1.RELEASE</lettuce.version>
     <netty.version>4.1.124.Final</netty.version>
+    <!-- A release for Netty 4.1, which the other peers need. -->
+    <redisson.version>3.52.0</redisson.version>
     <xchart.version>3.8.8</xchart.version>
     <ycsb.version>0.17.0</ycsb.version>
     <!-- The tests often wait for child processes and their timeouts. -->
@@ -142,6 +144,17 @@
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
       <version>${lettuce.version}</version>
+    </dependency>
+    <!-- Peer: Redis through Redisson. The other peers bring what is excluded, in other versions. -->
+    <dependency>
+      <groupId>org.redisson</groupId>
+      <artifactId>redisson</artifactId>
+      <version>${redisson.version}</version>
+      <exclusions>
+        <exclusion><groupId>com.fasterxml.jackson.core</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.projectreactor</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.reactivex.rxjava3</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <!-- Peer: etcd through jetcd, its official Java client. -->
     <dependency>

@@ -42,7 +42,8 @@ final class EverydayCommandTest {
         assumeTrue(obstacle.isEmpty(), obstacle::get);
         Path plot = directory.resolve("everyday.png");
 
-        assertThat(run("--plot", plot.toString())).containsPattern("get, 1 thread +Redis +[1-9][0-9,]* +1.00 .* 1.00\\n")
+        assertThat(run("--rivals", "--plot", plot.toString())).containsPattern("(?s)rows, Lettuce: \\d.*Redisson: \\d.*Hazelcast: \\d")
+                .containsPattern("get, 1 thread +Redis +[1-9][0-9,]* +1.00 .* 1.00\\n")
                 .containsPattern("get, 1 thread +shared memory +[1-9][0-9,]* +[0-9.]+ ");
         assertThat(plot).isNotEmptyFile();
     }

@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks.command;
 
+import com.google.common.base.CaseFormat;
 import io.leasehold.benchmarks.process.BusyCores;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
@@ -7,6 +8,8 @@ import io.leasehold.benchmarks.report.Bar;
 import io.leasehold.benchmarks.report.EverydayReport;
 import io.leasehold.benchmarks.subject.EverydayLeasehold;
 import io.leasehold.benchmarks.subject.EverydayRedis;
+import io.leasehold.benchmarks.subject.EverydayRival;
+import io.leasehold.benchmarks.subject.HazelcastServer;
 import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.subject.Peer;
 import io.leasehold.benchmarks.subject.RedisServer;
@@ -56,6 +59,9 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--links", split = ",", paramLabel = "LINK", description = "Leasehold's links")
     private List<Link> links = List.of(Link.SHARED_MEMORY, Link.TCP);
 
+    @Option(names = "--rivals", description = "also measure Redis through Lettuce and Redisson, and one member of Hazelcast")
+    private boolean hasRivals;
+
     @Option(names = "--nodes", paramLabel = "N", description = "several form an unreplicated cluster, and leave shared memory out")
     private int nodes = 1;
 
@@ -91,10 +97,13 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--check", description = "compare with the targets: exit status 1 if one falls short")
     private boolean checks;
 
-    /// @param link `null` for Redis
+    /// @param link `null` for another system
     private record Subject(@Nullable Link link, boolean hasTls, EverydayStore.Opener server, List<Long> serverPids, Worker client,
             long connectNanos) {
         String name() {
+            if (server instanceof EverydayRival rival) {
+                return CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, rival.kind().name());
+            }
             return (link == null ? EverydayReport.BASELINE : link == Link.TCP ? TCP : "shared memory")
                     + (serverPids.size() > 1 ? ", " + serverPids.size() + " nodes" : "")
                     + (hasTls ? EverydayReport.WITH_TLS : "");
@@ -112,6 +121,10 @@ public final class EverydayCommand implements Callable<Integer> {
             System.err.println("leasehold bench: --nodes takes 1 to " + NODES_MAX + "; a cluster runs over TCP, without TLS or a relay");
             return CommandLine.ExitCode.USAGE;
         }
+        if (hasRivals && (comparesTls || roundTripMicros > 0)) {
+            System.err.println("leasehold bench: --rivals runs without TLS or a relay");
+            return CommandLine.ExitCode.USAGE;
+        }
         System.out.printf(Locale.ROOT, "leasehold bench everyday%n%s; provider soft; %,d keys, values of %,d B, added round trip %d µs%n",
                 RunOptions.describeMachine(), keys, valueBytes, roundTripMicros);
         if (coldSeconds > 0) {
@@ -123,6 +136,9 @@ public final class EverydayCommand implements Callable<Integer> {
             List<Subject> subjects = start(resources, null);
             if (comparesTls) {
                 subjects.addAll(start(resources, TlsFiles.issue(resources.add(Host.create()).directory())));
+            }
+            if (hasRivals) {
+                subjects.addAll(1, startRivals(resources));
             }
             List<Bar> connecting = connectTargets(subjects);
             targets.addAll(comparesTls || nodes > 1 ? List.of() : connecting);
@@ -144,7 +160,8 @@ public final class EverydayCommand implements Callable<Integer> {
             if (comparesTls) {
                 targets.add(printed(report.overallTlsTarget(TCP)));
             } else {
-                subjects.stream().filter(subject -> subject.link != null).forEach(subject -> targets.add(mean(report, subject)));
+                subjects.stream().filter(subject -> !subject.name().equals(EverydayReport.BASELINE))
+                        .forEach(subject -> targets.addAll(mean(report, subject)));
             }
             if (plot != null && subjects.getFirst().link == null) {
                 report.plot(plot);
@@ -164,11 +181,11 @@ public final class EverydayCommand implements Callable<Integer> {
         }
     }
 
-    private Bar mean(EverydayReport report, Subject subject) {
+    private List<Bar> mean(EverydayReport report, Subject subject) {
         Bar target = report.meanTarget(subject.name(),
                 nodes > 1 ? CLUSTER_MEAN_MIN : subject.link == Link.TCP ? TCP_MEAN_MIN : SHARED_MEMORY_MEAN_MIN);
         System.out.println("geometric mean of the rows, " + subject.name() + ": " + target.figure() + " times Redis");
-        return target;
+        return subject.link == null ? List.of() : List.of(target);
     }
 
     private static Bar printed(Bar tlsTarget) {
@@ -200,6 +217,21 @@ public final class EverydayCommand implements Callable<Integer> {
             subjects.add(connect(resources, host, link, tls != null, opener, List.of(node.pid())));
         }
         return subjects;
+    }
+
+    private static List<Subject> startRivals(Resources resources) throws IOException {
+        List<Subject> rivals = new ArrayList<>();
+        for (EverydayRival.Kind kind : EverydayRival.Kind.values()) {
+            Host host = resources.add(Host.create());
+            if (kind == EverydayRival.Kind.HAZELCAST) {
+                HazelcastServer member = resources.add(HazelcastServer.start(host));
+                rivals.add(connect(resources, host, null, false, new EverydayRival(kind, member.address()), List.of(member.pid())));
+            } else {
+                RedisServer redis = resources.add(RedisServer.start(host));
+                rivals.add(connect(resources, host, null, false, new EverydayRival(kind, redis.address()), List.of(redis.pid())));
+            }
+        }
+        return rivals;
     }
 
     private Subject startCluster(Resources resources, long mebibytes) throws IOException {

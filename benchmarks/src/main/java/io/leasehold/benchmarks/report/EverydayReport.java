@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -31,6 +32,8 @@ public final class EverydayReport {
     private static final double P99_RATIO_MAX = 2;
     private static final int PLOT_WIDTH = 1000;
     private static final int PLOT_HEIGHT = 640;
+    private static final Map<String, String> LEGEND = Map.of(BASELINE, "Jedis", "TCP", "Leasehold, TCP", "shared memory",
+            "Leasehold, shared memory");
 
     /// By workload and subject, in the order in which they ran.
     private final Table<String, String, List<Turn>> turns = Tables.newCustomTable(new LinkedHashMap<>(), LinkedHashMap::new);
@@ -139,12 +142,13 @@ public final class EverydayReport {
     /// Writes the ratios of the throughput as a PNG.
     public void plot(Path file) throws IOException {
         CategoryChart chart = new CategoryChartBuilder().width(PLOT_WIDTH).height(PLOT_HEIGHT)
-                .title("Default options on the software fabric").yAxisTitle("throughput as a multiple of Redis").build();
+                .title("Default options on the software fabric").yAxisTitle("throughput as a multiple of Jedis").build();
         // XChart centres a rotated label under its bars, so only an upright one points at them.
         chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.InsideNE);
         List<String> workloads = List.copyOf(turns.rowKeySet());
         for (String subject : turns.columnKeySet()) {
-            chart.addSeries(subject, workloads, workloads.stream().map(workload -> ratio(workload, subject, Turn::perSecond)).toList());
+            chart.addSeries(LEGEND.getOrDefault(subject, subject), workloads,
+                    workloads.stream().map(workload -> ratio(workload, subject, Turn::perSecond)).toList());
         }
         BitmapEncoder.saveBitmap(chart, file.toString(), BitmapEncoder.BitmapFormat.PNG);
     }

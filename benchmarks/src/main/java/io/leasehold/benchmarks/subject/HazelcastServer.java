@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// A Hazelcast member on its own: no backups, no discovery.
-final class HazelcastServer implements Server {
+public final class HazelcastServer implements Server {
     /// What its documentation asks for on newer JDKs.
     private static final List<String> OPENED = List.of("--add-modules=java.se", "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
             "--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
@@ -27,7 +27,7 @@ final class HazelcastServer implements Server {
         this.server = server;
     }
 
-    static HazelcastServer start(Host host) throws IOException {
+    public static HazelcastServer start(Host host) throws IOException {
         List<String> options = new ArrayList<>(OPENED);
         options.addAll(Peer.serverOptions());
         return new HazelcastServer(JavaServer.start("hazelcast", host, options, ServerMain.class, List.of("hazelcast")));
@@ -44,6 +44,14 @@ final class HazelcastServer implements Server {
         config.getQueueConfig("default").setBackupCount(0);
         config.getJetConfig().setEnabled(false);
         return Hazelcast.newHazelcastInstance(config);
+    }
+
+    public String address() {
+        return server.address();
+    }
+
+    public long pid() {
+        return server.pid();
     }
 
     Connector connector() {

@@ -29,8 +29,10 @@ public interface EverydayStore extends AutoCloseable {
     /// Puts an element into the queue, and takes one out.
     byte[] putThenTake(byte[] element) throws InterruptedException;
 
-    /// The round trips that all threads have begun so far.
-    long roundTrips();
+    /// The round trips that all threads have begun so far, or 0 if the library does not tell.
+    default long roundTrips() {
+        return 0;
+    }
 
     @Override
     void close();
