@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.client.bytes.MemoryType;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.counter.CounterType;
+import io.leasehold.structures.internal.client.handle.Connection;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.CacheType;
 import io.leasehold.structures.internal.client.map.MapType;

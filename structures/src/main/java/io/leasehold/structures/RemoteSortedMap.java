@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
 import io.leasehold.structures.internal.client.map.view.StoredEntries;
+import io.leasehold.structures.internal.client.sorted.SortedWindow;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.SortedOperation;

@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.client.handle;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.Cluster;
@@ -6,6 +6,8 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.ConnectionListener;
+import io.leasehold.structures.ConnectionState;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.time.Duration;
@@ -19,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A client's own session, which it connects when it first needs it. With a listener, it stays connected to each node. Thread-safe.
-final class Connection {
+public final class Connection {
     private static final System.Logger LOG = System.getLogger(Connection.class.getName());
     private static final Duration WATCH_RETRY = Duration.ofMillis(500);
 
@@ -33,14 +35,14 @@ final class Connection {
     private volatile @Nullable Session session;
     private volatile boolean isClosed;
 
-    Connection(Supplier<Session> connect, Retry retry, @Nullable Cluster cluster, @Nullable ConnectionListener listener) {
+    public Connection(Supplier<Session> connect, Retry retry, @Nullable Cluster cluster, @Nullable ConnectionListener listener) {
         this.connect = connect;
         this.retry = retry;
         this.cluster = cluster;
         this.listener = listener;
     }
 
-    Session session() {
+    public Session session() {
         Session known = session;
         if (known != null) {
             return known;
@@ -109,7 +111,7 @@ final class Connection {
         }
     }
 
-    void close() {
+    public void close() {
         isClosed = true;
         Optional.ofNullable(session).ifPresent(Session::close);
     }

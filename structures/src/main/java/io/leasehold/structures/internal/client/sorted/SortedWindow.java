@@ -1,4 +1,4 @@
-package io.leasehold.structures;
+package io.leasehold.structures.internal.client.sorted;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
@@ -8,29 +8,29 @@ import org.jspecify.annotations.Nullable;
 /// The keys that a view of a sorted map shows, and their direction.
 ///
 /// @param low `null` for no bound, and likewise `high`
-record SortedWindow(@Nullable Bound low, @Nullable Bound high, boolean isDescending) {
-    static final SortedWindow ALL = new SortedWindow(null, null, false);
+public record SortedWindow(@Nullable Bound low, @Nullable Bound high, boolean isDescending) {
+    public static final SortedWindow ALL = new SortedWindow(null, null, false);
 
     @SuppressWarnings("ArrayRecordComponent") // No code compares bounds as wholes.
-    record Bound(byte[] key, boolean isInclusive) {
+    public record Bound(byte[] key, boolean isInclusive) {
     }
 
-    KeyRange range() {
+    public KeyRange range() {
         KeyRange upper = low == null ? KeyRange.ALL : KeyRange.ALL.above(low.key, low.isInclusive);
         return high == null ? upper : upper.below(high.key, high.isInclusive);
     }
 
     /// The keys that come after `key` in the window's direction.
-    KeyRange after(byte[] key, boolean isInclusive) {
+    public KeyRange after(byte[] key, boolean isInclusive) {
         return isDescending ? range().below(key, isInclusive) : range().above(key, isInclusive);
     }
 
-    SortedWindow reversed() {
+    public SortedWindow reversed() {
         return new SortedWindow(low, high, !isDescending);
     }
 
     /// The part between two bounds, which are in the window's direction. A `null` keeps the window's own.
-    SortedWindow narrow(@Nullable Bound first, @Nullable Bound last) {
+    public SortedWindow narrow(@Nullable Bound first, @Nullable Bound last) {
         Bound from = inner(low, isDescending ? last : first, 1);
         Bound to = inner(high, isDescending ? first : last, -1);
         Preconditions.checkArgument(from == null || to == null || Arrays.compareUnsigned(from.key, to.key) <= 0,
