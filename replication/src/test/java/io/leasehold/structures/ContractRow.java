@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /// One kind of structure on one backing, as [StructureContractTest] uses it.
 ///
-/// @param setting what its timeouts advise to raise; empty for none
+/// @param setting what its timeouts advise to raise
 record ContractRow(String type, Backing backing, String setting, Opening opening) {
     enum Backing { NODE, CLUSTER, REPLICATED }
 
@@ -67,6 +67,16 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
                 rival.run();
                 return -1;
             }), null);
+        }), new ContractRow("lock", backing, "LockBuilder.timeout", (client, name, _) -> {
+            RemoteLock lock = client.lockBuilder(name).open();
+            return new Opened(lock, () -> {
+                lock.lock();
+                try {
+                    assertThat(lock.token()).isPositive();
+                } finally {
+                    lock.unlock();
+                }
+            });
         })), replicates ? replicatedOnly() : unreplicatedOnly(backing));
     }
 
@@ -91,7 +101,7 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             var graph = client.graph(name, codec).replicas(1).open();
             return new Opened(graph, () -> graph.addEdge(newValue(), newValue()));
         }), new ContractRow("replicated-arena", Backing.REPLICATED, "ArenaBuilder.timeout",
-                (client, name, _) -> arena(client.arena().named(name).replicas(1))));
+                (client, name, _) -> arena(client.arena(name).replicas(1))));
     }
 
     private static Opened arena(ArenaBuilder builder) {
@@ -109,17 +119,7 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             return new Opened(flag::close, () -> flag.get().raise());
         }), new ContractRow("cache", backing, "MapOptions.timeout", (client, name, codec) ->
             Opened.of(client.cache(name, Codec.INT, codec).failIfLost().open().asMap())),
-                new ContractRow("lock", backing, "", (client, name, _) -> {
-            RemoteLock lock = client.lock(name);
-            return new Opened(lock::close, () -> {
-                lock.lock();
-                try {
-                    assertThat(lock.token()).isPositive();
-                } finally {
-                    lock.unlock();
-                }
-            });
-        }), new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> arena(client.arena().named(name))));
+                new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> arena(client.arena(name))));
     }
 
     Opened open(Leasehold client, String name) {

@@ -34,12 +34,18 @@ import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -89,7 +95,8 @@ final class StructureContractTest {
 
         @Override
         public void pause(long nanos) {
-            if (Thread.currentThread().equals(hurried)) {
+            // A replicated lock makes each attempt on a thread of its own.
+            if (Thread.currentThread().equals(hurried) || (hurried != null && Thread.currentThread().getName().contains("lock-attempt"))) {
                 skippedNanos.addAndGet(nanos);
             } else {
                 SystemSources.PACING.pause(nanos);
@@ -127,7 +134,7 @@ final class StructureContractTest {
         return ContractRow.all();
     }
 
-    /// A client has one handle of a lock, and an arena has one opener. Neither shares the names of the other kinds.
+    /// The handles of a lock outlive its destruction, and an arena has one opener. Neither shares the names of the other kinds.
     static Stream<ContractRow> sharedRows() {
         return rows().filter(row -> !row.is("lock", "arena", "replicated-arena"));
     }
@@ -180,6 +187,88 @@ final class StructureContractTest {
             client.destroy(info);
             assertThat(client.describe(name)).isEmpty();
             assertThat(client.list()).noneMatch(one -> one.name().equals(name) || info.parts().contains(one.name()));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("rows")
+    void itOutlivesItsHandle_andIsDestroyedByItsName(ContractRow row) throws Exception {
+        try (Leasehold client = client(row.backing(), time)) {
+            assertThat(client.destroy(name)).isFalse();
+            Opened opened = row.open(client, name);
+            opened.write().run();
+            opened.handle().close();
+            opened.handle().close();
+            if (!row.is("flag")) {
+                assertThat(((RemoteStructure) opened.handle()).name()).isEqualTo(name);
+            }
+            if (row.is("lock")) {
+                client.lock(name).lock();
+            }
+            List<String> parts = client.describe(name).orElseThrow().parts();
+
+            assertThat(client.destroy(name)).isTrue();
+
+            assertThat(client.list()).noneMatch(one -> one.name().equals(name) || parts.contains(one.name()));
+            assertThat(client.destroy(name)).isFalse();
+            row.open(client, name).write().run();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("sharedRows")
+    void severalClientsCanDestroyItAtOnce(ContractRow row) throws Exception {
+        try (Leasehold client = client(row.backing(), time); ExecutorService threads = Executors.newCachedThreadPool()) {
+            row.open(client, name).write().run();
+            Callable<Boolean> destroy = () -> client(row.backing(), time).destroy(name);
+            assertThat(threads.invokeAll(Collections.nCopies(4, destroy))).map(Future::get).contains(true);
+            assertThat(client.describe(name)).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStructureIsDestroyedBeforeTheLockOfItsName_whoseWaiterThenGetsIt(Backing backing) {
+        try (Leasehold client = client(backing, time); RemoteLock rival = client.lockBuilder(name).open()) {
+            ContractRow.on(backing).findFirst().orElseThrow().open(client, name);
+            client.lock(name).lock();
+            CompletableFuture<Void> waiter = CompletableFuture.runAsync(rival::lock, Thread.ofPlatform()::start);
+
+            assertThat(client.destroy(name)).isTrue();
+            assertThat(client.describe(name)).map(StructureInfo::type).hasValue("lock");
+            assertThat(waiter).isNotDone();
+
+            assertThat(client.destroy(name)).isTrue();
+            assertThat(waiter).succeedsWithin(TestCluster.LONG);
+            assertThat(client.lock(name).whenLost()).succeedsWithin(TestCluster.LONG);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void closingALockReleasesIt_unlessItsHandleIsShared(Backing backing) throws InterruptedException {
+        try (Leasehold client = client(backing, time)) {
+            RemoteLock own = client.lockBuilder(name).open();
+            own.lock();
+            own.lock();
+            CompletableFuture<Void> waiter = CompletableFuture.runAsync(own::lock, Thread.ofPlatform()::start);
+            own.close();
+            assertThatThrownBy(waiter::join).hasCauseInstanceOf(IllegalStateException.class);
+
+            RemoteLock shared = client.lock(name);
+            assertThat(shared.tryLock(1, TimeUnit.MINUTES)).isTrue();
+            shared.close();
+            assertThat(shared.isHeldByCurrentThread()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theTimeoutOfALockDoesNotEndTheWaitForAHolder(Backing backing) throws InterruptedException {
+        try (Leasehold client = client(backing, time)) {
+            client.lock(name).lock();
+            assertThat(client.lockBuilder(name).timeout(Duration.ofMillis(900)).open().tryLock(1200, TimeUnit.MILLISECONDS)).isFalse();
+            assertThatIllegalArgumentException().isThrownBy(() -> client.lockBuilder(name).timeout(Duration.ZERO));
         }
     }
 
@@ -277,6 +366,11 @@ final class StructureContractTest {
                 ends.forEach(CompletableFuture::join);
                 time.hurried = Thread.currentThread();
                 all.forEach((row, opened) -> assertGivesUp(row, NodeUnavailableException.class, opened.write()));
+                assertThatThrownBy(() -> client.destroy(name + "map")).isInstanceOf(NodeUnavailableException.class);
+                long startNanos = time.clock().getAsLong();
+                assertThatThrownBy(client.lockBuilder(name).timeout(Duration.ofNanos(2 * TIMEOUT_NANOS)).open()::tryLock)
+                        .isInstanceOf(NodeUnavailableException.class);
+                assertThat(time.clock().getAsLong() - startNanos).isGreaterThanOrEqualTo(2 * TIMEOUT_NANOS);
             } finally {
                 time.hurried = null;
                 RELAYS.forEach(Relay::restore);

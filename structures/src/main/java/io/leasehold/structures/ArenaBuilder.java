@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Strings;
 import com.google.common.base.Utf8;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NoSuchNameException;
@@ -123,8 +124,8 @@ public final class ArenaBuilder {
             };
             PagedMemory memory = new PagedMemory(nodes, store, frames, residentPages);
             RemoteArena arena = frames instanceof MappedFrames mapped && onFaultFailure != null
-                    ? new RemoteArena(memory, mapped.base(), FaultHandler.start(mapped, memory, onFaultFailure))
-                    : new RemoteArena(memory, 0, null);
+                    ? new RemoteArena(Strings.nullToEmpty(name), memory, mapped.base(), FaultHandler.start(mapped, memory, onFaultFailure))
+                    : new RemoteArena(Strings.nullToEmpty(name), memory, 0, null);
             onOpen.accept(arena);
             return arena;
         } catch (RuntimeException e) {

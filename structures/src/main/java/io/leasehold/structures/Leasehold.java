@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Throwables;
 import com.google.common.collect.MapMaker;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
@@ -14,6 +15,7 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.inventory.Inventory;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
+import io.leasehold.structures.internal.client.arena.ArenaType;
 import io.leasehold.structures.internal.client.bytes.MemoryType;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.counter.CounterType;
@@ -54,7 +56,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A client of a memory node or a cluster, which opens maps, queues and counters by name and reconnects by itself. Thread-safe.
+/// A client of a memory node or a cluster, which opens [structures][RemoteStructure] by name and reconnects by itself. Thread-safe.
+///
+/// Any node holds maps, caches, queues, work queues, counters, locks and arenas. Sorted maps, priority queues, graphs, replicated memory
+/// and replicated objects need durable nodes.
 ///
 /// ```java
 /// try (Leasehold client = Leasehold.connect("db1:7471")) {
@@ -189,7 +194,14 @@ public final class Leasehold implements AutoCloseable {
         return own(new ReplicatedObject<>(store.after(opened -> ElementShape.require(opened, elements, type, sample)), type));
     }
 
-    /// Begins to open a [RemoteArena]. The client closes it, and so flushes it, unless the caller does so first.
+    /// Begins to open the [RemoteArena] `name`. The client closes it, and so flushes it, unless the caller does so first.
+    ///
+    /// @throws IllegalArgumentException unless the name has 1 to 160 bytes
+    public ArenaBuilder arena(String name) {
+        return arena().named(Objects.requireNonNull(name, "name"));
+    }
+
+    /// Begins to open a temporary [RemoteArena]. The client closes it, and so frees it, unless the caller does so first.
     public ArenaBuilder arena() {
         return new ArenaBuilder(opener, arena -> {
             arenas.removeIf(RemoteArena::isClosed);
@@ -200,6 +212,11 @@ public final class Leasehold implements AutoCloseable {
     /// Returns the client's one handle of the lock `name`. Closing the client ends a hold on it.
     public RemoteLock lock(String name) {
         return locks.computeIfAbsent(name, _ -> new RemoteLock(opener, name, InstantSource.system()));
+    }
+
+    /// Begins to open a handle of the [RemoteLock] `name` that has settings of its own, and is not shared as that of [#lock] is.
+    public LockBuilder lockBuilder(String name) {
+        return new LockBuilder(this, name);
     }
 
     /// The structures that the client may read, by name. It takes a few round trips for each. One whose node is down has the
@@ -242,6 +259,43 @@ public final class Leasehold implements AutoCloseable {
     /// @throws NoSuchNameException if there is none
     public void destroySortedMap(String name) {
         opener.destroy(StructureTypes.SORTED_MAP, name);
+    }
+
+    /// Destroys what [#describe] finds under `name`, of any kind, or what is left of a structure that has lost a node.
+    ///
+    /// One call destroys one structure. Unreplicated memory, arenas and locks may have the name of another structure, which comes first.
+    /// If only a lock has the name, its holder loses it. [#destroyMap] and its kin never touch another kind.
+    ///
+    /// @return false if there is nothing to destroy, as when another client was quicker, or the nodes have freed an unused lock
+    /// @throws io.leasehold.lease.NodeUnavailableException if the structure's node stays unreachable; to give up what a dead node has
+    ///         held, pass its entry of [#list] to [#destroy(StructureInfo)]
+    /// @throws io.leasehold.lease.LeaseConflictException if it is an unreplicated arena that stays open for 10 s
+    public boolean destroy(String name) {
+        Optional<StructureInfo> found = describe(name);
+        if (found.filter(one -> one.kind() != StructureInfo.Kind.LOCK).isEmpty() && destroyUndescribed(name)) {
+            return true;
+        }
+        return found.isPresent() && findsName(() -> destroy(found.get()));
+    }
+
+    /// In a cluster, [#describe] misses what has lost its root, and does not wait for the one member that the client has named.
+    private boolean destroyUndescribed(String name) {
+        Opener all = opener.cluster().orElse(opener);
+        if (!all.session().isOfCluster()) {
+            return false;
+        }
+        Opener home = opener.home(AccessPolicy.Kind.HEAP, name, TimeLimit.DEFAULT);
+        return findsName(() -> home.destroying(name, TimeLimit.DEFAULT, now -> now.destroyHeap(name)))
+                || ArenaType.freeOrphanedParts(all, name);
+    }
+
+    private static boolean findsName(Runnable destruction) {
+        try {
+            destruction.run();
+            return true;
+        } catch (NoSuchNameException _) {
+            return false;
+        }
     }
 
     /// Destroys what [#list] or [#describe] has found, of any kind.
@@ -309,7 +363,7 @@ public final class Leasehold implements AutoCloseable {
                     }
                 }).toList());
         List<AutoCloseable> all = new ArrayList<>();
-        locks.values().forEach(lock -> all.add(lock::close));
+        locks.values().forEach(lock -> all.add(lock::end));
         // A stream of the set itself would fail if another thread opened a handle now.
         new ArrayList<>(handles).stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
         // A replicated arena flushes through its share.

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// A heap of up to 64 GiB in the memory of one or more nodes, behind a bounded local cache of pages. Thread-safe.
 ///
 /// ```java
-/// try (RemoteArena arena = RemoteArena.builder(session).named("prices").residentBytes(8 << 20).open()) {
+/// try (RemoteArena arena = client.arena("prices").residentBytes(8 << 20).open()) {
 ///     if (arena.root() == 0) {
 ///         arena.setRoot(arena.calloc(100_000_000, Double.BYTES));
 ///     }
@@ -35,12 +35,14 @@ import org.jspecify.annotations.Nullable;
 /// keeps its dirty pages, and the caller may try again. A write that fails after its first page has the effect `UNKNOWN`. Once the
 /// arena has found that it has lost memory or its ownership, every operation throws [io.leasehold.lease.LeaseExpiredException] or
 /// [io.leasehold.lease.NoSuchNameException]. Until then it serves the pages in its cache.
-public final class RemoteArena implements AutoCloseable {
+public final class RemoteArena implements RemoteStructure {
+    private final String name;
     private final PagedMemory memory;
     private final long base;
     private final @Nullable FaultHandler faults;
 
-    RemoteArena(PagedMemory memory, long base, @Nullable FaultHandler faults) {
+    RemoteArena(String name, PagedMemory memory, long base, @Nullable FaultHandler faults) {
+        this.name = name;
         this.memory = memory;
         this.base = base;
         this.faults = faults;
@@ -63,6 +65,12 @@ public final class RemoteArena implements AutoCloseable {
         } else {
             ArenaType.TYPE.destroy(opener, name);
         }
+    }
+
+    /// The name under which the arena was opened; empty for a temporary one.
+    @Override
+    public String name() {
+        return name;
     }
 
     /// Allocates a block with unspecified contents, and returns its address, which is a multiple of 16. A size of 0 gets a block too.

@@ -17,7 +17,7 @@ import java.util.function.LongUnaryOperator;
 /// An addition is one fetch-and-add, so it never retries, however many clients count. Values wrap around as Java's do. The handle
 /// reconnects by itself. If a response is lost, a change throws [io.leasehold.lease.OutcomeUnknownException]: it has taken effect once or
 /// not at all. Counters share their names with maps and queues.
-public final class RemoteAtomicLong implements AutoCloseable {
+public final class RemoteAtomicLong implements RemoteStructure {
     private final String name;
     private final Share<Words> store;
     private final TimeLimit timeout;
@@ -46,6 +46,7 @@ public final class RemoteAtomicLong implements AutoCloseable {
     }
 
     /// The name under which the counter was opened.
+    @Override
     public String name() {
         return name;
     }

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <K> the keys
 /// @param <V> the values
-public final class RemoteCache<K, V> implements AutoCloseable {
+public final class RemoteCache<K, V> implements RemoteStructure {
     private final Share<MapStore<K, V>> share;
     private final Loads<K, V> loads;
     private final RemoteHashMap<K, V> map;
@@ -56,6 +56,7 @@ public final class RemoteCache<K, V> implements AutoCloseable {
     }
 
     /// The name under which the cache was opened.
+    @Override
     public String name() {
         return map.name();
     }

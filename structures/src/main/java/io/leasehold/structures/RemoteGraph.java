@@ -16,7 +16,7 @@ import java.util.Objects;
 /// does.
 ///
 /// @param <V> the vertices
-public final class RemoteGraph<V> implements AutoCloseable {
+public final class RemoteGraph<V> implements RemoteStructure {
     private final ReplicatedObject<KeyedOperation<Verb>, SortedResult> object;
     private final Codec<V> codec;
 
@@ -26,6 +26,7 @@ public final class RemoteGraph<V> implements AutoCloseable {
     }
 
     /// The name under which the graph was opened.
+    @Override
     public String name() {
         return object.name();
     }

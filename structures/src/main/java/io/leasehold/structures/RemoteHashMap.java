@@ -100,7 +100,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <K> the keys
 /// @param <V> the values
-public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoCloseable {
+public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStructure {
     private final String name;
     private final Share<MapStore<K, V>> store;
     private final Codec<V> values;
@@ -159,6 +159,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, AutoClose
     }
 
     /// The name under which the map was opened.
+    @Override
     public String name() {
         return name;
     }

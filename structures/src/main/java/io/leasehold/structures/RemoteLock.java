@@ -54,14 +54,16 @@ import org.jspecify.annotations.Nullable;
 /// have it before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a lower token than it has
 /// seen.
 ///
-/// The lock is not strictly fair. A method waits about 10 s for an unreachable node or majority, and then throws
+/// The lock is not strictly fair. A method waits for an unreachable node or majority until the [timeout][LockBuilder#timeout], and throws
 /// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each
 /// time.
-public final class RemoteLock implements Lock {
+public final class RemoteLock implements Lock, RemoteStructure {
     private final Opener opener;
     private final String name;
     private final LongSupplier clock;
     private final InstantSource wallClock;
+    private final TimeLimit outageLimit;
+    private final boolean isShared;
     /// The threads of this handle wait here, so that one of them at most asks the node.
     private final ReentrantLock local = new ReentrantLock(true);
     private volatile @Nullable Hold hold;
@@ -69,17 +71,24 @@ public final class RemoteLock implements Lock {
     private volatile Optional<ClusterLocks> cluster = Optional.empty();
     private volatile boolean isClosed;
 
+    /// Makes the handle that all users of a client share.
     RemoteLock(Opener opener, String name, InstantSource wallClock) {
+        this(opener, name, wallClock, LockBuilder.DEFAULTS.timeout(), true);
+    }
+
+    RemoteLock(Opener opener, String name, InstantSource wallClock, TimeLimit outageLimit, boolean isShared) {
         Preconditions.checkArgument(!name.isEmpty(), "the name of a lock is empty");
         this.opener = opener;
         this.name = name;
         clock = opener.pacing().clock();
         this.wallClock = wallClock;
+        this.outageLimit = outageLimit;
+        this.isShared = isShared;
     }
 
     /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
     public static RemoteLock open(Session session, String name) {
-        return Leasehold.on(session).lock(name);
+        return Leasehold.on(session).lockBuilder(name).open();
     }
 
     /// Takes a lock from its holder, if it has one, and frees it. A node after 0.2.0 frees unused locks by itself.
@@ -88,6 +97,7 @@ public final class RemoteLock implements Lock {
     }
 
     /// The name under which the lock was opened.
+    @Override
     public String name() {
         return name;
     }
@@ -148,7 +158,7 @@ public final class RemoteLock implements Lock {
         requireOpen();
         cluster = ClusterLocks.of(opener.session(), opener.pacing());
         LockAcquisition contender = cluster.map(locks ->
-                new LockAcquisition(locks, name, left -> attemptUnreplicated(opener, left, () -> false)))
+                new LockAcquisition(locks, name, outageLimit, opener.pacing(), left -> attemptUnreplicated(opener, left, () -> false)))
                 .orElse(null);
         do {
             Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
@@ -164,7 +174,7 @@ public final class RemoteLock implements Lock {
     }
 
     private void requireOpen() {
-        Preconditions.checkState(!isClosed, "the client of lock '%s' is closed", name);
+        Preconditions.checkState(!isClosed, "the %s of lock '%s' is closed", isShared ? "client" : "handle", name);
     }
 
     private Optional<? extends Hold> attemptVolatile(Duration timeout, BooleanSupplier isCancelled) {
@@ -189,7 +199,7 @@ public final class RemoteLock implements Lock {
         // Whatever was granted in doubt ends by itself, so the lock is not acquired.
         Retry.Policy policy = (failure, deadline) -> failure instanceof OutcomeUnknownException
                 || failure instanceof LeaseConflictException || Retry.AT_MOST_ONCE.retries(failure, deadline);
-        return new Retry("acquiring " + this, TimeLimit.DEFAULT, opener.pacing()).run(policy, () -> {
+        return new Retry("acquiring " + this, outageLimit, opener.pacing()).run(policy, () -> {
             requireOpen();
             return isCancelled.getAsBoolean() ? Optional.empty() : step.get();
         });
@@ -205,8 +215,30 @@ public final class RemoteLock implements Lock {
         }
     }
 
+    /// Closes the handle, and releases the lock if the calling thread holds it. Another thread that holds it through this handle loses it.
+    /// Unlike [#unlock], this does not report a loss.
+    ///
+    /// It does nothing to the handle of [Leasehold#lock], on which other parts of the program may rely.
+    @Override
+    public void close() {
+        if (isShared) {
+            return;
+        }
+        // No thread that waits at this handle may begin a hold in between.
+        isClosed = true;
+        try {
+            while (local.isHeldByCurrentThread()) {
+                unlock();
+            }
+        } catch (LeaseExpiredException _) {
+            // The hold has ended all the same.
+        } finally {
+            end();
+        }
+    }
+
     /// Ends the hold and the waits, which the end of the session does not do if that outlives the client.
-    void close() {
+    void end() {
         isClosed = true;
         Hold current = hold;
         if (current != null) {

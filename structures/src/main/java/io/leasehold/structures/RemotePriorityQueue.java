@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// does.
 ///
 /// @param <E> the elements
-public final class RemotePriorityQueue<E> implements AutoCloseable {
+public final class RemotePriorityQueue<E> implements RemoteStructure {
     private final ReplicatedObject<KeyedOperation<Verb>, SortedResult> object;
     private final Codec<E> codec;
 
@@ -31,6 +31,7 @@ public final class RemotePriorityQueue<E> implements AutoCloseable {
     }
 
     /// The name under which the queue was opened.
+    @Override
     public String name() {
         return object.name();
     }

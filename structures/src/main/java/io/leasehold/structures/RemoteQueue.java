@@ -75,7 +75,7 @@ import org.jspecify.annotations.Nullable;
 /// Null elements are refused; an encoded element has at most 64 MiB. Thread-safe.
 ///
 /// @param <E> the elements
-public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQueue<E>, AutoCloseable {
+public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQueue<E>, RemoteStructure {
     private static final Logger LOG = System.getLogger(RemoteQueue.class.getName());
 
     private final String name;
@@ -503,6 +503,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     }
 
     /// The queue's name.
+    @Override
     public String name() {
         return name;
     }

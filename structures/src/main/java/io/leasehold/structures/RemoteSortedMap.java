@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <K> the keys
 /// @param <V> the values
-public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements ConcurrentNavigableMap<K, V>, AutoCloseable {
+public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements ConcurrentNavigableMap<K, V>, RemoteStructure {
     private final SortedStore store;
     private final KeyOrder<K> keys;
     private final Codec<V> codec;
@@ -61,6 +61,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
     }
 
     /// The name under which the map was opened.
+    @Override
     public String name() {
         return store.object().name();
     }

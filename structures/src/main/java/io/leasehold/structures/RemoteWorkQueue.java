@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// An operation takes one round trip. An encoded value has up to 1 MiB. Scans and counts need READ, and all else needs WRITE.
 ///
 /// @param <E> the values of the jobs
-public final class RemoteWorkQueue<E> implements AutoCloseable {
+public final class RemoteWorkQueue<E> implements RemoteStructure {
     private final String name;
     private final Share<WorkStore> store;
     private final Codec<E> codec;
@@ -109,6 +109,7 @@ public final class RemoteWorkQueue<E> implements AutoCloseable {
     }
 
     /// The name under which the queue was opened.
+    @Override
     public String name() {
         return name;
     }

@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Operations throw [io.leasehold.lease.OutOfBoundsException] for a range outside the memory, and otherwise fail as those of a replicated
 /// [RemoteHashMap] do.
-public final class ReplicatedMemory implements AutoCloseable {
+public final class ReplicatedMemory implements RemoteStructure {
     private final String name;
     private final long lengthBytes;
     private final Share<ReplicatedBytes> bytes;
@@ -24,6 +24,7 @@ public final class ReplicatedMemory implements AutoCloseable {
     }
 
     /// The name under which the memory was opened.
+    @Override
     public String name() {
         return name;
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// @param <O> the operations, including queries
 /// @param <R> their results
-public final class ReplicatedObject<O, R> implements AutoCloseable {
+public final class ReplicatedObject<O, R> implements RemoteStructure {
     private final Share<ObjectStore> store;
     private final Spec spec;
     private final ObjectType<?, O, R> type;
@@ -33,6 +33,7 @@ public final class ReplicatedObject<O, R> implements AutoCloseable {
     }
 
     /// The name under which the object was opened.
+    @Override
     public String name() {
         return spec.name();
     }

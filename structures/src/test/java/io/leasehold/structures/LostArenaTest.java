@@ -129,4 +129,15 @@ final class LostArenaTest {
 
         assertThat(cluster.progress).noneMatch(line -> line.contains("holds parts"));
     }
+
+    @Test
+    void afterARestartItsNameSufficesToDestroyItsParts() {
+        cluster.start(home);
+        cluster.operator(0, 1, 2).rebalance();
+
+        assertThat(cluster.client(0).destroy("heap")).isTrue();
+
+        assertThat(parts()).isEmpty();
+        assertThat(cluster.client(0).destroy("heap")).isFalse();
+    }
 }

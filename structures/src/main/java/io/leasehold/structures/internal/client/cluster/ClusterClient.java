@@ -125,8 +125,13 @@ public final class ClusterClient {
 
     /// Starts the timeout of an operation.
     public RetryDeadline begin(String what) {
+        return begin(what, timeout, pacing);
+    }
+
+    /// As [#begin(String)], for one of several handles that share this client.
+    public RetryDeadline begin(String what, TimeLimit limit, Pacing own) {
         requireOpen();
-        return timeout.start(pacing, what);
+        return limit.start(own, what);
     }
 
     public void requireOpen() {

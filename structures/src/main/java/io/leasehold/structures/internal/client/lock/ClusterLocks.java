@@ -63,8 +63,12 @@ public final class ClusterLocks {
                 .map(durable -> OF_SESSION.computeIfAbsent(durable, _ -> new ClusterLocks(durable, pacing)));
     }
 
-    RetryDeadline begin(String what) {
+    private RetryDeadline begin(String what) {
         return client.begin(what);
+    }
+
+    RetryDeadline begin(String what, TimeLimit limit, Pacing own) {
+        return client.begin(what, limit, own);
     }
 
     Workers renewers() {
@@ -101,10 +105,10 @@ public final class ClusterLocks {
 
     /// Forgets the known members if the session's own addresses lead to a leader, and returns whether they do. A lock cannot be opened
     /// anew, so it must find a cluster that was replaced as a whole.
-    boolean startOver() {
+    boolean startOver(TimeLimit limit) {
         ClusterClient fresh = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
         try {
-            boolean _ = probe(fresh, TimeLimit.fixed(WAIT).start(pacing, "finding the cluster"));
+            boolean _ = probe(fresh, TimeLimit.fixed(Comparators.min(WAIT, limit.length())).start(pacing, "finding the cluster"));
         } catch (NodeUnavailableException _) {
             return false;
         }
@@ -132,7 +136,8 @@ public final class ClusterLocks {
 
     /// Waits for up to `timeout` and a short time at most, and returns whether the lock is free.
     boolean await(String name, Duration timeout, RetryDeadline deadline) {
-        Duration wait = Comparators.min(timeout, WAIT);
+        // The response must come before the deadline, or a busy lock would look like an outage.
+        Duration wait = Comparators.min(Comparators.min(timeout, WAIT), deadline.remaining().dividedBy(4));
         boolean hasPlace = Uninterruptibles.tryAcquireUninterruptibly(places, wait);
         try {
             int millis = (int) Math.ceilDiv(wait.toNanos() - deadline.elapsedNanos(), 1_000_000);

@@ -6,7 +6,9 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,6 +26,8 @@ import java.util.function.Function;
 public final class LockAcquisition {
     private final ClusterLocks locks;
     private final String name;
+    private final TimeLimit limit;
+    private final Pacing pacing;
     private final UUID holder;
     private final Function<Duration, Optional<LeasedLockHold>> unreplicated;
     /// What the last attempt has found. A waiter relies on it, and so adds nothing to the log.
@@ -65,10 +69,14 @@ public final class LockAcquisition {
         }
     }
 
+    /// @param limit of each wait for a leader
     /// @param unreplicated makes one attempt at the unreplicated lock, for up to the given time
-    public LockAcquisition(ClusterLocks locks, String name, Function<Duration, Optional<LeasedLockHold>> unreplicated) {
+    public LockAcquisition(ClusterLocks locks, String name, TimeLimit limit, Pacing pacing,
+            Function<Duration, Optional<LeasedLockHold>> unreplicated) {
         this.locks = locks;
         this.name = name;
+        this.limit = limit;
+        this.pacing = pacing;
         this.unreplicated = unreplicated;
         holder = locks.newHolder();
     }
@@ -98,7 +106,7 @@ public final class LockAcquisition {
         try {
             return step(timeout);
         } catch (NodeUnavailableException e) {
-            if (last == Finding.UNREPLICATED || !locks.startOver()) {
+            if (last == Finding.UNREPLICATED || !locks.startOver(limit)) {
                 throw e;
             }
             last = Finding.NOTHING;
@@ -107,7 +115,7 @@ public final class LockAcquisition {
     }
 
     private RetryDeadline begin() {
-        return locks.begin("acquiring lock '" + name + "'");
+        return locks.begin("acquiring lock '" + name + "'", limit, pacing);
     }
 
     private Optional<Hold> step(Duration timeout) {
