@@ -178,7 +178,7 @@ final class LibraryObjectsTest {
             Leasehold next = cluster.connect();
             try (RemoteArena arena = arena(next, "arena").open()) {
                 assertFilled(arena, 5);
-                assertThat(arena.counts().allocatedBytes()).isEqualTo(8L * WORDS);
+                assertThat(arena.stats().allocatedBytes()).isEqualTo(8L * WORDS);
                 assertThat(TestCluster.replicas(next, 1).get(TestCluster.leader(next, 1)).storedBytes()).isLessThan(1 << 20);
             }
         }

@@ -120,7 +120,13 @@ public final class CacheBuilder<K, V> {
     /// Has a failure of the cache be one of the call. The handle then throws when the cache is destroyed or lost with a restarted node,
     /// and no loader [stands in][RemoteCache#get(Object, java.util.function.Function)] for it. By default it goes on with an empty cache.
     public CacheBuilder<K, V> failIfLost() {
-        settings = HandleSettings.DEFAULT;
+        settings = settings.failing();
+        return this;
+    }
+
+    /// Has the handle go on with an empty cache when this one is destroyed or lost. This is the default, and undoes [#failIfLost].
+    public CacheBuilder<K, V> recreateIfLost() {
+        settings = settings.recreating();
         return this;
     }
 

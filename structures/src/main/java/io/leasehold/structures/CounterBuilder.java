@@ -32,6 +32,12 @@ public final class CounterBuilder {
         return this;
     }
 
+    /// See [MapBuilder#failIfLost].
+    public CounterBuilder failIfLost() {
+        settings = settings.failing();
+        return this;
+    }
+
     /// See [MapBuilder#replicas].
     public CounterBuilder replicas(int count) {
         settings = settings.withReplicas(count);

@@ -42,9 +42,18 @@ public final class MapBuilder<K, V> {
         return options(options.withTimeout(timeout));
     }
 
+    /// Sets the time to live of the entries that this handle writes without one; zero is for none. Unlike a cache, a map does not store it.
+    public MapBuilder<K, V> expireAfterWrite(Duration time) {
+        return options(options.withTimeToLive(time));
+    }
+
     /// Sets the time to live of entries that are written without one.
+    ///
+    /// @deprecated Use [#expireAfterWrite], as for a cache.
+    @Deprecated(since = "0.4.0")
+    @SuppressWarnings("InlineMeSuggester") // The API does not depend on Error Prone's annotations.
     public MapBuilder<K, V> timeToLive(Duration timeToLive) {
-        return options(options.withTimeToLive(timeToLive));
+        return expireAfterWrite(timeToLive);
     }
 
     /// Creates the map with room for so many entries, up to about a million, so that loading it splits no subtable. That takes 12 to 24
@@ -77,6 +86,12 @@ public final class MapBuilder<K, V> {
     /// cluster only that node's partitions start empty, unless the map is [#unpartitioned].
     public MapBuilder<K, V> recreateIfLost() {
         settings = settings.recreating();
+        return this;
+    }
+
+    /// Has the handle throw when the structure is destroyed or lost. This is the default, and undoes [#recreateIfLost].
+    public MapBuilder<K, V> failIfLost() {
+        settings = settings.failing();
         return this;
     }
 

@@ -70,6 +70,12 @@ public final class QueueBuilder<E> {
         return this;
     }
 
+    /// See [MapBuilder#failIfLost].
+    public QueueBuilder<E> failIfLost() {
+        settings = settings.failing();
+        return this;
+    }
+
     /// See [MapBuilder#replicas].
     public QueueBuilder<E> replicas(int count) {
         settings = settings.withReplicas(count);

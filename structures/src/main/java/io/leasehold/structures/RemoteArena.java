@@ -240,9 +240,18 @@ public final class RemoteArena implements RemoteStructure {
         memory.flush();
     }
 
-    /// The arena's counters. This asks no node.
-    public ArenaCounts counts() {
+    /// The arena's statistics. This asks no node.
+    public ArenaCounts stats() {
         return new ArenaCounts(memory.counts());
+    }
+
+    /// The arena's statistics.
+    ///
+    /// @deprecated Use [#stats], as for a cache.
+    @Deprecated(since = "0.4.0")
+    @SuppressWarnings("InlineMeSuggester") // The API does not depend on Error Prone's annotations.
+    public ArenaCounts counts() {
+        return stats();
     }
 
     /// The name of the arena that would keep a part in the named memory `memory`, for tools that copy named memory.

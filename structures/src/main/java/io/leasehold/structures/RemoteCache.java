@@ -145,6 +145,16 @@ public final class RemoteCache<K, V> implements RemoteStructure {
         map.set(key, value, timeToLive);
     }
 
+    /// As [#put(Object, Object)], under the name that a map has for a write that returns no old value.
+    public void set(K key, V value) {
+        put(key, value);
+    }
+
+    /// As [#put(Object, Object, Duration)], under the name that a map has for it.
+    public void set(K key, V value, Duration timeToLive) {
+        put(key, value, timeToLive);
+    }
+
     /// Gives an entry a new time to live as [#put(Object, Object, Duration)] would, without an event. Returns whether there is one.
     public boolean expire(K key, Duration timeToLive) {
         long lifeNanos = MapOptions.lifeNanos(timeToLive);
@@ -163,6 +173,16 @@ public final class RemoteCache<K, V> implements RemoteStructure {
     /// Removes the entry of `key`, and returns whether there was one.
     public boolean remove(K key) {
         return map.delete(key);
+    }
+
+    /// As [#remove], under the name that a map has for a removal that returns no old value.
+    public boolean delete(K key) {
+        return remove(key);
+    }
+
+    /// The number of entries; see [CacheStats#size].
+    public long size() {
+        return stats().size();
     }
 
     /// Removes all entries, and keeps the loads that are under way from being stored. Entries that are written meanwhile may stay.

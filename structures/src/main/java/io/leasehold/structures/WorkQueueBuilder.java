@@ -65,6 +65,12 @@ public final class WorkQueueBuilder<E> {
         return this;
     }
 
+    /// See [MapBuilder#failIfLost].
+    public WorkQueueBuilder<E> failIfLost() {
+        settings = settings.failing();
+        return this;
+    }
+
     /// See [MapBuilder#replicas].
     public WorkQueueBuilder<E> replicas(int count) {
         settings = settings.withReplicas(count);

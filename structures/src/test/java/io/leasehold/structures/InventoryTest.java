@@ -99,7 +99,7 @@ final class InventoryTest {
     @MethodSource("scanned")
     void aScanHasTheTimesToLiveThatABatchHasSet(int nodes, Link link) {
         try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
-            RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).timeToLive(HOUR.multipliedBy(9)).open();
+            RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).expireAfterWrite(HOUR.multipliedBy(9)).open();
             assertThat(map.scan()).isEmpty();
             MapBatch<Integer, Integer> batch = map.batch();
             assertThatIllegalArgumentException().isThrownBy(() -> batch.set(0, 0, Duration.ofMillis(-1)));

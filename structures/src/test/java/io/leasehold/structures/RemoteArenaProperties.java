@@ -34,10 +34,10 @@ final class RemoteArenaProperties {
             for (int opening = 0; opening < 3; opening++) {
                 try (RemoteArena arena = builder.open()) {
                     blocks.forEach(block -> check(arena, block, 0, block.bytes().length));
-                    assertThat(arena.counts().allocatedBytes()).isEqualTo(blocks.stream().mapToLong(b -> arena.sizeOf(b.address())).sum());
+                    assertThat(arena.stats().allocatedBytes()).isEqualTo(blocks.stream().mapToLong(b -> arena.sizeOf(b.address())).sum());
                     for (int i = 0; i < STEPS / 3; i++) {
                         step(arena, blocks, random);
-                        assertThat(arena.counts().residentBytes()).isLessThanOrEqualTo(64 << 10);
+                        assertThat(arena.stats().residentBytes()).isLessThanOrEqualTo(64 << 10);
                     }
                 }
             }

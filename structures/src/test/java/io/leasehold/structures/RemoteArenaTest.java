@@ -107,7 +107,7 @@ final class RemoteArenaTest {
             long address = filled(arena, 2 * MIB);
             arena.flush();
             arena.getInt(address + MIB);
-            assertThat(arena.counts().pagesRead()).isOne();
+            assertThat(arena.stats().pagesRead()).isOne();
             long before = session.roundTrips();
             assertFilled(arena, address, 2 * MIB);
             assertThat(session.roundTrips() - before).isLessThan(40);
@@ -195,7 +195,7 @@ final class RemoteArenaTest {
             }
             arena.free(large);
             arena.flush();
-            assertThat(arena.counts().remoteBytes()).isEqualTo(4 * MIB);
+            assertThat(arena.stats().remoteBytes()).isEqualTo(4 * MIB);
         }
         try (RemoteArena arena = small(session).named("heap").open()) {
             assertFilled(arena, arena.root(), 8192);

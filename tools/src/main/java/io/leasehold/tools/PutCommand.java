@@ -90,7 +90,7 @@ final class PutCommand implements Callable<Integer> {
         } else if (replicas == 0 && found.filter(Client::isCache).isPresent()) {
             OpenMap.of(client, found.get()).hashed().set(keyBytes, valueBytes, ttl);
         } else {
-            MapBuilder<byte[], byte[]> plain = client.map(name, keys.raw(), values.raw()).timeToLive(ttl);
+            MapBuilder<byte[], byte[]> plain = client.map(name, keys.raw(), values.raw()).expireAfterWrite(ttl);
             MapBuilder<byte[], byte[]> map = wantsEvents ? plain.events() : plain;
             (replicas == 0 ? map : map.replicas(replicas)).open().set(keyBytes, valueBytes);
         }

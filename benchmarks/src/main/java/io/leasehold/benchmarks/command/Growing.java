@@ -30,12 +30,12 @@ record Growing(String name, int divisor, Function<Leasehold, Subject> opener) {
 
     static final List<Growing> ALL = List.of(
             new Growing("map", 1, client -> ofMap(maps(client, "s").open())),
-            new Growing("map with events and expiry", 1, client -> ofMap(maps(client, "s").events().timeToLive(DAY).open())),
+            new Growing("map with events and expiry", 1, client -> ofMap(maps(client, "s").events().expireAfterWrite(DAY).open())),
             new Growing("cache with expiry", 1, client -> ofMap(client.cache("s", Codec.INT, Codec.BYTES).maximumSize(Integer.MAX_VALUE)
                     .expireAfterWrite(DAY).timeout(TIMEOUT).open().asMap())),
             new Growing("queue", 1, client -> ofQueue(client.queue("s", Codec.BYTES).timeout(TIMEOUT).open())),
             new Growing("work queue", 1, client -> ofJobs(client.workQueue("s", Codec.BYTES).timeout(TIMEOUT).open())),
-            new Growing("replicated map with expiry", 2, client -> ofMap(maps(client, "s").replicas(1).timeToLive(DAY).open())),
+            new Growing("replicated map with expiry", 2, client -> ofMap(maps(client, "s").replicas(1).expireAfterWrite(DAY).open())),
             new Growing("replicated queue", 2, client -> ofQueue(client.queue("s", Codec.BYTES).replicas(1).timeout(TIMEOUT).open())),
             new Growing("replicated work queue", 2, client -> ofJobs(client.workQueue("s", Codec.BYTES).replicas(1)
                     .timeout(TIMEOUT).open())),

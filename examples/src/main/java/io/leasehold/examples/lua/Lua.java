@@ -115,7 +115,7 @@ public final class Lua implements Callable<Integer> {
 
     private int end(int status, RemoteArena arena) {
         if (printsCounts) {
-            System.err.println("lua: " + arena.counts());
+            System.err.println("lua: " + arena.stats());
         }
         return status;
     }

@@ -176,7 +176,7 @@ public final class MemTest {
                 checked += thread.get();
             }
             out.printf(Locale.ROOT, "arena: %,d blocks checked, %,d pages written back, %,d read: no byte was wrong%n", checked,
-                    arena.counts().pagesWritten(), arena.counts().pagesRead());
+                    arena.stats().pagesWritten(), arena.stats().pagesRead());
         }
     }
 }

@@ -9,6 +9,7 @@ import io.leasehold.lease.Lease;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
@@ -130,7 +131,8 @@ final class VolatileData {
     }
 
     private static RemoteHashMap<Integer, String> expiring(Leasehold client) {
-        return client.map("volatile/expiring", Codec.INT, Codec.UTF_8).timeToLive(AddedData.DECADES).open();
+        return client.map("volatile/expiring", Codec.INT, Codec.UTF_8)
+                .options(MapOptions.defaults().withTimeToLive(AddedData.DECADES)).open();
     }
 
     private static List<RemoteCache<Integer, String>> caches(Leasehold client) {

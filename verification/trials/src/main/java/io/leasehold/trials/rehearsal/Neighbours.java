@@ -61,7 +61,7 @@ record Neighbours(Site site, Journal journal) {
             } else {
                 MapBuilder<Integer, byte[]> builder = other.map(name, Codec.INT, Codec.BYTES);
                 Map<Integer, byte[]> map = isCache ? other.cache(name, Codec.INT, Codec.BYTES).maximumBytes(2 * bytes).open().asMap()
-                        : open(random.nextBoolean() ? builder.timeToLive(Duration.ofHours(1)).events() : builder, replicas);
+                        : open(random.nextBoolean() ? builder.expireAfterWrite(Duration.ofHours(1)).events() : builder, replicas);
                 add = from -> map.putAll(Maps.toMap(IntStream.range(from, from + batch).iterator(), _ -> value));
             }
             Stopwatch watch = Stopwatch.createStarted();

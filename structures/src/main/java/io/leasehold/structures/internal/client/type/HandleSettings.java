@@ -38,6 +38,10 @@ public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas,
         return new HandleSettings(timeout, true, replicas, nodes, partitions, isOneSided);
     }
 
+    public HandleSettings failing() {
+        return new HandleSettings(timeout, false, replicas, nodes, partitions, isOneSided);
+    }
+
     public HandleSettings withReplicas(int count) {
         Preconditions.checkArgument(count >= 1, "replicas %s is less than 1", count);
         return new HandleSettings(timeout, recreates, count, List.of(), partitions, isOneSided);
