@@ -97,7 +97,7 @@ record ReplicaAccessPolicy(AccessPolicy policy, String applier, boolean authenti
     /// As [#check(String, Target, boolean)], for an operation on the catalogue.
     void check(String principal, Operation.OnCatalogue operation) {
         switch (operation) {
-            // It tells no more than that a name exists, and each use of the structure is checked.
+            // The provider checks what it has found.
             case Operation.Find _ -> { }
             case Operation.Create create -> check(principal, create.spec().target(), true);
             case Operation.CreateSpread spread -> check(principal, spread.create());

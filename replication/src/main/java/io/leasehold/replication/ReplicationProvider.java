@@ -241,7 +241,17 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (catalogue.layout().cluster() == 0) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
-        return proposer.propose(command, null, call.bytes());
+        CompletableFuture<Response> response = proposer.propose(command, null, call.bytes());
+        boolean mayDescribe = asked instanceof Operation.Create || (asked instanceof Operation.Find(String name) && !name.isEmpty());
+        // Only the log's answer tells the kind, and so the target. The thread that applies the log must not wait for a policy.
+        return mayDescribe ? response.thenApplyAsync(one -> requireReadable(call.principal(), one), raftThreads) : response;
+    }
+
+    private Response requireReadable(String principal, Response response) {
+        if (response.answer() instanceof NodeAnswer.Listing listing) {
+            listing.structure().ifPresent(found -> guard.check(principal, found.spec().target(), false));
+        }
+        return response;
     }
 
     private Response names(String principal, CatalogueState catalogue, String after) {

@@ -71,8 +71,11 @@ final class ExportTest {
 
     /// Exports structures of one group, and runs `meanwhile` when the leader has responded for the first time.
     private Map<String, List<String>> export(Leasehold client, Runnable meanwhile, String... names) throws IOException {
+        return export(client, meanwhile, Backups.of(client, TestCluster.LONG).find(List.of(names)));
+    }
+
+    private Map<String, List<String>> export(Leasehold client, Runnable meanwhile, List<Structure> structures) throws IOException {
         BackupClient cluster = Backups.of(client, TestCluster.LONG);
-        List<Structure> structures = cluster.find(List.of(names));
         List<Place> places = structures.stream().map(structure -> structure.places().getFirst()).toList();
         int group = places.getFirst().group();
         assertThat(places).allMatch(place -> place.group() == group);
@@ -157,7 +160,8 @@ final class ExportTest {
         try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(policy))) {
             filledMap(cluster.connect(), 1);
             Leasehold guest = cluster.connect(SessionOptions.defaults().withPrincipal("guest"));
-            assertThatThrownBy(() -> export(guest, () -> isOpen.set(true), "map")).isInstanceOf(AccessDeniedException.class);
+            List<Structure> known = Backups.of(cluster.connect(), TestCluster.LONG).find(List.of("map"));
+            assertThatThrownBy(() -> export(guest, () -> isOpen.set(true), known)).isInstanceOf(AccessDeniedException.class);
             isOpen.set(true);
             assertThatThrownBy(() -> export(guest, () -> isOpen.set(false), "map")).isInstanceOf(AccessDeniedException.class);
             assertThat(isOpen).isFalse();

@@ -207,7 +207,7 @@ final class ObjectsTest {
             RemoteSortedMap<Integer, byte[]> read = as.apply("reader").open();
             assertThat(read.firstKey()).isZero();
             assertThatThrownBy(read::pollFirstEntry).isInstanceOf(AccessDeniedException.class);
-            assertThatThrownBy(as.apply("stranger").open()::firstKey).isInstanceOf(AccessDeniedException.class);
+            assertThatThrownBy(as.apply("stranger")::open).isInstanceOf(AccessDeniedException.class);
         }
     }
 

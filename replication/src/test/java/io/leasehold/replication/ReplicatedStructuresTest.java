@@ -253,9 +253,15 @@ final class ReplicatedStructuresTest {
         map("secret").replicas(3).open().put(1L, 2L);
         Leasehold reader = cluster.connect(SessionOptions.defaults().withPrincipal(READER));
         var open = reader.map("public", Codec.LONG, Codec.LONG).open();
-        var secret = reader.map("secret", Codec.LONG, Codec.LONG).open();
+        ClusterClient owner = TestCluster.raw(client.session());
+        Place secret = owner.onCatalogue(new Operation.Find("secret"), owner.begin("test")).structure().orElseThrow().places().getFirst();
+        ClusterClient raw = TestCluster.raw(reader.session());
+        assertThat(reader.describe("public")).isPresent();
         assertThat(open).isEqualTo(Map.of(1L, 2L));
-        for (ThrowingCallable call : List.<ThrowingCallable>of(() -> open.put(1L, 3L), () -> secret.get(1L), secret::size,
+        for (ThrowingCallable call : List.<ThrowingCallable>of(() -> open.put(1L, 3L), () -> reader.describe("secret"),
+                reader.map("secret", Codec.LONG, Codec.LONG)::open, () -> reader.destroy("public"),
+                () -> raw.ask(secret.group(), new Request.Authorise(secret.slot()), raw.begin("test")),
+                () -> raw.run(secret, new Operation.Count(), NodeAnswer.Value.class, raw.begin("test")),
                 () -> reader.destroyMap("public"), reader.counter("new").replicas(1)::open, () -> reader.members().remove(1))) {
             assertThatThrownBy(call).isInstanceOf(AccessDeniedException.class);
         }
