@@ -186,6 +186,7 @@ public final class MemoryNode implements AutoCloseable {
     ///
     /// @param isActive false while the member is leaving
     /// @param at its address; empty once it has left
+    /// @hidden
     @InternalApi
     public void announce(int member, long generation, boolean isActive, String at) {
         control.announce(Listing.first(member, generation, isActive, at));
@@ -262,6 +263,7 @@ public final class MemoryNode implements AutoCloseable {
     /// Returns when the control thread has responded, which costs that less than a report.
     ///
     /// @throws IllegalStateException if the node is closed, or its control thread does not respond
+    /// @hidden
     @InternalApi
     public void ping() {
         await(control.ping(), "respond");

@@ -15,6 +15,8 @@ public interface NodeMonitor extends AutoCloseable {
     void close();
 
     /// What that module provides to [java.util.ServiceLoader].
+    /// @hidden
+    @InternalApi
     interface Factory {
         /// Starts to serve.
         ///

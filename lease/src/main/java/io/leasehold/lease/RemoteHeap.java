@@ -91,6 +91,7 @@ public final class RemoteHeap {
     ///
     /// @param id a random number
     /// @throws LeaseConflictException if it is sealed already
+    /// @hidden
     @InternalApi
     @SuppressWarnings("exports")
     public HeapSeal seal(long id) {
@@ -315,6 +316,7 @@ public final class RemoteHeap {
     }
 
     /// As [#caller()], for use under [#keepConnected()]. The session can go idle again afterwards.
+    /// @hidden
     @InternalApi
     public Optional<Caller> callerWhileConnected() {
         try (ResumableSession.Hold hold = core.resumable().hold()) {

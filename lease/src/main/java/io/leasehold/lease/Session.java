@@ -213,6 +213,7 @@ public final class Session implements AutoCloseable {
     }
 
     /// This session if it is a cluster's. Otherwise one with all members that its node knows, which ends with this one.
+    /// @hidden
     @InternalApi
     public Session cluster() {
         return names != null ? this : new Session(ClusterNodes.around(nodes.any().life(), Cluster.IDLE_TIMEOUT));
@@ -221,12 +222,14 @@ public final class Session implements AutoCloseable {
     /// Whether the session is a cluster's, or its node knows of a cluster that it belongs to. It may have to ask the node.
     ///
     /// @throws NodeUnavailableException if it has to, and the node is unreachable
+    /// @hidden
     @InternalApi
     public boolean hasPeers() {
         return names != null || nodes.any().life().hasPeers();
     }
 
     /// The other clients of the session's one node.
+    /// @hidden
     @InternalApi
     @SuppressWarnings("exports")
     public Clients clients() {
@@ -234,6 +237,7 @@ public final class Session implements AutoCloseable {
     }
 
     /// What the session's one node keeps on its Java heap; empty for a node of 0.3.0 or older. It needs the same right as [#clients].
+    /// @hidden
     @InternalApi
     @SuppressWarnings("exports") // Only the command line calls it, to which the internal package is exported.
     public Optional<HeapReport> heapUse() {
@@ -241,6 +245,7 @@ public final class Session implements AutoCloseable {
     }
 
     /// What the wall clock of the session's one node says; empty for a node of 0.3.0 or older. One control round trip.
+    /// @hidden
     @InternalApi
     public Optional<Instant> wallClock() {
         SessionCore core = nodes.only("wall clock");
@@ -249,6 +254,7 @@ public final class Session implements AutoCloseable {
     }
 
     /// The members of a cluster's session.
+    /// @hidden
     @InternalApi
     @SuppressWarnings("exports")
     public Roster roster() {
@@ -258,6 +264,7 @@ public final class Session implements AutoCloseable {
     /// Gives a cluster's name to the registrars that lack it, and returns what it is called at its nodes.
     ///
     /// @throws NoSuchNameException if it means nothing
+    /// @hidden
     @InternalApi
     public String register(AccessPolicy.Kind kind, String name) {
         if (names == null) {
@@ -288,6 +295,8 @@ public final class Session implements AutoCloseable {
     /// count as one of the node's sessions.
     ///
     /// @throws LeaseExpiredException if the client's session has ended
+    /// @hidden
+    @InternalApi
     public static Session connect(Delegation client) {
         SessionOptions usual = SessionOptions.defaults();
         SessionOptions options = new SessionOptions(usual.device(), client.principal(), 1, usual.depth(), DELEGATE_SCRATCH_BYTES,

@@ -1,5 +1,6 @@
 package io.leasehold.rdma;
 
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.text.ConfigFile;
 import io.leasehold.rdma.text.HostPort;
 import java.io.UncheckedIOException;
@@ -34,6 +35,8 @@ public record MemcachedConf(String host, int port) {
     /// Interprets a file that was read already.
     ///
     /// @throws IllegalArgumentException if the file is malformed; the message names the file, the line and the remedy
+    /// @hidden
+    @InternalApi
     public static MemcachedConf of(ConfigFile file) {
         List<ConfigFile.Row> rows = file.rows();
         if (rows.isEmpty()) {

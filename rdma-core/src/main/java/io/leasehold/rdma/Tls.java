@@ -2,6 +2,7 @@ package io.leasehold.rdma;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.internal.tls.Keys;
 import io.leasehold.rdma.internal.tls.Pem;
 import io.leasehold.rdma.internal.tls.Principals;
@@ -147,6 +148,9 @@ public final class Tls {
     ///        good for that now, a renewed one must be too.
     /// @throws IllegalArgumentException if no client can accept the certificate
     /// @throws IllegalStateException if there is no certificate
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know this standard tag.
     public FileWatch watch(String member) {
         if (!hasCertificate()) {
             throw new IllegalStateException("only a listener with a certificate can watch its files");

@@ -1,6 +1,7 @@
 package io.leasehold.rdma;
 
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.util.function.LongSupplier;
 
 /// Yields the processor for as long as that is cheap, for whoever polls a completion queue.
@@ -12,6 +13,8 @@ import java.util.function.LongSupplier;
 /// long yield alone says little: threads that compile, or collect garbage, come and go.
 ///
 /// For one thread; threads that share it lose no more than a yield.
+/// @hidden
+@InternalApi
 public final class Yielding {
     /// More than the callers that share the processor need for a turn each, and less than the kernel gives a thread that computes.
     private static final long LONG_NANOS = 1_500_000;

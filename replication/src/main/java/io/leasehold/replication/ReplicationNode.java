@@ -19,6 +19,7 @@ import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
@@ -68,6 +69,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A memory node with its data directory, its groups and the thread that keeps them. Thread-safe.
+/// @hidden
+@InternalApi
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     private static final Duration ROUND = Duration.ofMillis(100);
@@ -109,6 +113,8 @@ public final class ReplicationNode implements DurableNode {
     private volatile @Nullable Throwable failure;
 
     /// What [java.util.ServiceLoader] finds.
+    /// @hidden
+    @InternalApi
     public static final class Starter implements Factory, OfflineExporter {
         /// For the service loader.
         public Starter() {

@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import com.google.common.collect.Maps;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -11,7 +10,6 @@ import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.inventory.Inventory;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.backup.BackupClient;
-import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.protocol.work.Element;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -23,12 +21,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// What `leasehold dump` and `leasehold restore` need of a client beyond its API.
+/// @hidden
 @InternalApi
-@SuppressWarnings("exports") // Only the command line calls it, to which the internal package is exported.
+// Only the command line calls it, to which the internal package is exported. Error Prone does not know the standard tag.
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class Backups {
     private Backups() {
     }
@@ -38,12 +37,6 @@ public final class Backups {
     /// @param timeout how long to wait for a leader
     public static BackupClient of(Leasehold client, Duration timeout) {
         return new BackupClient(client.opener.replication(TimeLimit.fixed(timeout)).orElseThrow());
-    }
-
-    /// The turn that a restore has throughout, and a dump while it finds a structure. See [Turn] for the parameters.
-    public static Turn turn(Leasehold client, Duration wait, Runnable onWait, Consumer<LeaseException> onLack) {
-        RemoteLock lock = client.lock(ReservedNames.LIBRARY_PREFIX + "restore");
-        return new Turn(lock, lock::isHeldByCurrentThread, wait, onWait, onLack);
     }
 
     /// The options that a structure stores, and that [StructureInfo] does not tell.

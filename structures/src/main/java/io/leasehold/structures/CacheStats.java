@@ -8,6 +8,7 @@ import java.util.Map;
 
 /// The statistics of a [RemoteCache], over all its clients. One-sided reads count once they are reported, after about 20 ms. A partition
 /// that moves or is lost counts from 0 again. Immutable.
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class CacheStats {
     private final Counts counts;
 
@@ -16,6 +17,7 @@ public final class CacheStats {
     }
 
     /// What the client's one node holds of each cache, for its metrics.
+    /// @hidden
     @InternalApi
     public static Map<String, CacheStats> atNode(Leasehold client) {
         return Maps.transformValues(CacheType.TYPE.countsAt(client.opener), CacheStats::new);

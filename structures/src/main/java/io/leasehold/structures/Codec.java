@@ -74,6 +74,7 @@ public interface Codec<T> {
     }
 
     /// As [#ofEvolvingRecord], with the same name, but sets and maps keep their order. Equal values may then have different bytes.
+    /// @hidden
     @InternalApi
     static <R extends Record> Codec<R> ofOrderedRecord(Class<R> type) {
         return RecordForms.evolvingCodecOf(type, true);
@@ -82,6 +83,7 @@ public interface Codec<T> {
     /// Returns `next` with the components of `stored` that the codec's records lack.
     ///
     /// @throws IllegalArgumentException if it cannot tell where they belong
+    /// @hidden
     @InternalApi
     static byte[] keepUnknown(Codec<?> codec, byte[] stored, byte[] next) {
         return codec instanceof EvolvingCodec evolving ? evolving.keepUnknown(stored, next) : next;
@@ -103,6 +105,7 @@ public interface Codec<T> {
     }
 
     /// The codecs of the boxes, strings, numbers and times that a record may hold, by their classes.
+    /// @hidden
     @InternalApi
     static Map<Class<?>, Codec<?>> scalars() {
         return ScalarForms.codecs();

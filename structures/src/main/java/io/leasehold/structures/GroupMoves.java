@@ -27,7 +27,9 @@ import java.util.function.Predicate;
 
 /// Moves the Raft groups of a durable cluster while its clients go on working. It only tells the catalogue where a group is to be, and
 /// waits. The members carry that out by themselves, so a call that fails or is interrupted loses nothing, and can be repeated.
+/// @hidden
 @InternalApi
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class GroupMoves {
     /// Each move writes and sends a snapshot, which takes disk and network from the clients.
     private static final int MOVES_AT_ONCE = 4;

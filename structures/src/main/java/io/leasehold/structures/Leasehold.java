@@ -67,6 +67,7 @@ import org.jspecify.annotations.Nullable;
 ///     RemoteQueue<String> orders = client.queue("orders", Codec.UTF_8).open();
 /// }
 /// ```
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class Leasehold implements AutoCloseable {
     private static final long EMBEDDED_BYTES = 256 << 20;
 
@@ -118,6 +119,7 @@ public final class Leasehold implements AutoCloseable {
     }
 
     /// As [#on], but a member of a cluster stands for all, as it does for [#connect].
+    /// @hidden
     @InternalApi
     public static Leasehold through(Session session) {
         return new Leasehold(openerOf(() -> session).joiningCluster(), () -> { });
@@ -125,6 +127,7 @@ public final class Leasehold implements AutoCloseable {
 
     /// Returns a client on the same session, for a tool that must not bring back what another client has just destroyed. Opening a
     /// structure throws [NoSuchNameException] if there is none. Closing it closes only its own handles.
+    /// @hidden
     @InternalApi
     public Leasehold existingOnly() {
         return new Leasehold(opener.existingOnly(), () -> { });

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// Moves the partitions of a cluster's unreplicated maps, for the commands `rebalance` and `drain`. Either can be interrupted and repeated.
+/// @hidden
 @InternalApi
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class Partitions {
     /// How often a drain looks again before it refuses.
     private static final int ROUNDS_MAX = 5;

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <K> the keys
 /// @param <V> the values
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class RemoteCache<K, V> implements RemoteStructure {
     private final Share<MapStore<K, V>> share;
     private final Loads<K, V> loads;
@@ -95,30 +96,35 @@ public final class RemoteCache<K, V> implements RemoteStructure {
 
     /// In the loader of `key`, sets the time to live of its value: zero for the cache's own, and a negative one to keep its outcome from
     /// the cache and from other callers. Returns false if the loader stands in for the cache.
+    /// @hidden
     @InternalApi
     public boolean expireLoadAfter(K key, Duration timeToLive) {
         return loads.setLifeOfLoad(key, timeToLive.isNegative() ? -1 : MapOptions.lifeNanos(timeToLive));
     }
 
     /// Stores a value if the key is absent and, in its loader, has not been written or removed since that began. Returns whether it has.
+    /// @hidden
     @InternalApi
     public boolean insert(K key, V value, Duration timeToLive) {
         return loads.insert(key, value, MapOptions.lifeNanos(timeToLive));
     }
 
     /// Has the node evict these entries after `time`, unless they are written by then.
+    /// @hidden
     @InternalApi
     public void evictUnlessWritten(Collection<? extends K> keys, Duration time) {
         loads.doom(keys, time.toNanos());
     }
 
     /// Keeps the loads that are under way from being stored.
+    /// @hidden
     @InternalApi
     public void endLoads() {
         store().endLoads();
     }
 
     /// Whether a cache takes a key and a value of these lengths.
+    /// @hidden
     @InternalApi
     public static boolean takes(int keyBytes, int valueBytes) {
         return ManagedProtocol.areLengths(keyBytes, valueBytes);
@@ -163,6 +169,7 @@ public final class RemoteCache<K, V> implements RemoteStructure {
     }
 
     /// Replaces a value that has the encoding of `expected`, and leaves the entry's time to live as it is.
+    /// @hidden
     @InternalApi
     public boolean replaceKeepingExpiry(K key, V expected, V value) {
         Codec<V> values = store().codecs().values();

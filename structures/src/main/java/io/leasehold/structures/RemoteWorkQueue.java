@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// An operation takes one round trip. An encoded value has up to 1 MiB. Scans and counts need READ, and all else needs WRITE.
 ///
 /// @param <E> the values of the jobs
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class RemoteWorkQueue<E> implements RemoteStructure {
     private final String name;
     private final Share<WorkStore> store;
@@ -103,6 +104,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     }
 
     /// The counts of the unreplicated queues at the client's one node, and of those in the groups that it leads, for its metrics.
+    /// @hidden
     @InternalApi
     public static Map<String, Counts> countsAtNode(Leasehold client, Set<Integer> groups) {
         return Maps.transformValues(WorkQueueType.TYPE.countsAt(client.opener, groups), Counts::new);

@@ -1,9 +1,11 @@
 package io.leasehold.lease.call;
 
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.util.OptionalLong;
 
 /// An authorised call, as its [CallProvider] sees it. Only the node implements this interface. Thread-safe.
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public interface Call {
     /// The request, which now belongs to the provider.
     byte[] request();
@@ -12,6 +14,8 @@ public interface Call {
     String principal();
 
     /// The caller's session, for a provider that works on its behalf.
+    /// @hidden
+    @InternalApi
     Delegation delegation();
 
     /// The kind and name of the target.

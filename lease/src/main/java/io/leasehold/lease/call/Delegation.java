@@ -2,11 +2,15 @@ package io.leasehold.lease.call;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /// The session of a caller, as a [CallProvider] needs it to connect a delegate by [io.leasehold.lease.Session#connect(Delegation)]. All
 /// calls of a session have the same object. Only the node implements this interface. Thread-safe.
+/// @hidden
+@InternalApi
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public interface Delegation {
     /// The name under which the caller's session connected.
     String principal();

@@ -2,11 +2,14 @@ package io.leasehold.tools.dump;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Lists;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.backup.BackupClient;
 import io.leasehold.structures.internal.backup.Spool;
@@ -52,7 +55,13 @@ public final class ClientSource implements Dumper.Source {
         hostClock = job.clock();
         progress = job.progress();
         // A principal that may only read gets no turn, and copies what all clients see.
-        turn = Backups.turn(client, Contents.LOAD_TIMEOUT, () -> progress.warn("waits for a restore, or for another dump"), _ -> { });
+        turn = turnOf(client, () -> progress.warn("waits for a restore, or for another dump"), _ -> { });
+    }
+
+    /// The turn that a restore has throughout, and a dump while it finds a structure. See [Turn] for the parameters.
+    static Turn turnOf(Leasehold client, Runnable onWait, Consumer<LeaseException> onLack) {
+        RemoteLock lock = client.lock(ReservedNames.LIBRARY_PREFIX + "restore");
+        return new Turn(lock, lock::isHeldByCurrentThread, Contents.LOAD_TIMEOUT, onWait, onLack);
     }
 
     @Override

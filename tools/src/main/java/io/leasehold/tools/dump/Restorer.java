@@ -64,7 +64,7 @@ public final class Restorer {
         this.progress = progress;
         this.replicas = replicas;
         this.replaces = replaces;
-        turn = Backups.turn(client, Contents.LOAD_TIMEOUT, () -> progress.warn("waits for another restore, or for a dump"),
+        turn = ClientSource.turnOf(client, () -> progress.warn("waits for another restore, or for a dump"),
                 e -> progress.warn("make sure that no other restore runs meanwhile: " + e.getMessage()));
     }
 

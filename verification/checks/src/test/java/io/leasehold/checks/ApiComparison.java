@@ -1,10 +1,14 @@
 package io.leasehold.checks;
 
 import com.google.common.base.Splitter;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
+import japicmp.filter.BehaviorFilter;
+import japicmp.filter.ClassFilter;
+import japicmp.filter.FieldFilter;
 import japicmp.model.JApiClass;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.io.File;
@@ -17,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import javassist.CtClass;
 
 /// Finds the changes between two sets of jars that can break a program written against the older one.
 final class ApiComparison {
@@ -24,11 +29,13 @@ final class ApiComparison {
     }
 
     /// Describes each breaking change of the types that a program can name in `packages`.
-    static List<String> breaks(List<Path> oldJars, List<Path> newJars, Set<String> packages)
+    ///
+    /// @param guardsInternals whether that includes what the old jars mark as internal
+    static List<String> breaks(List<Path> oldJars, List<Path> newJars, Set<String> packages, boolean guardsInternals)
             throws IOException, ClassNotFoundException {
         List<String> breaks = new ArrayList<>();
         try (URLClassLoader oldClasses = loader(oldJars); URLClassLoader newClasses = loader(newJars)) {
-            for (JApiClass change : japicmp(oldJars, newJars)) {
+            for (JApiClass change : japicmp(oldJars, newJars, guardsInternals)) {
                 if (change.getOldClass().filter(type -> packages.contains(type.getPackageName())).isEmpty()) {
                     continue;
                 }
@@ -70,12 +77,25 @@ final class ApiComparison {
                 && (type.getEnclosingClass() == null || isAccessible(type.getEnclosingClass()));
     }
 
-    private static List<JApiClass> japicmp(List<Path> oldJars, List<Path> newJars) {
+    private static List<JApiClass> japicmp(List<Path> oldJars, List<Path> newJars, boolean guardsInternals) {
         var options = new JarArchiveComparatorOptions();
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
         options.setOldClassPath(classPath(oldJars));
         options.setNewClassPath(classPath(newJars));
+        if (!guardsInternals) {
+            options.getFilters().getExcludes().addAll(List.of((ClassFilter) ApiComparison::isInternal,
+                    (BehaviorFilter) method -> method.hasAnnotation(InternalApi.class),
+                    (FieldFilter) field -> field.hasAnnotation(InternalApi.class)));
+        }
         return new JarArchiveComparator(options).compare(archives(oldJars, "old"), archives(newJars, "new"));
+    }
+
+    /// Whether the type, a type around it or its package is for Leasehold's own modules.
+    static boolean isInternal(CtClass type) {
+        Stream<String> outer = Stream.iterate(type.getName(), name -> !name.isEmpty(),
+                name -> name.substring(0, Math.max(0, name.lastIndexOf('$'))));
+        return type.getName().contains(".internal.") || Stream.concat(outer, Stream.of(type.getPackageName() + ".package-info"))
+                .map(type.getClassPool()::getOrNull).anyMatch(one -> one != null && one.hasAnnotation(InternalApi.class));
     }
 
     private static List<JApiCmpArchive> archives(List<Path> jars, String version) {

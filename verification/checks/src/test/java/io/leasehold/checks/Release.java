@@ -34,6 +34,11 @@ enum Release {
         this.commit = commit;
     }
 
+    /// Whether programs may rely on what the release marks as internal. The Javadoc of the first three has shown it.
+    boolean guardsInternals() {
+        return compareTo(V0_3_0) <= 0;
+    }
+
     /// Opens the released source tree; the caller closes it.
     FileSystem sources() throws IOException {
         return FileSystems.newFileSystem(cached("sources.zip", partial -> {

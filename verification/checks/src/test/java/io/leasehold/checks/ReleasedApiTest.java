@@ -3,6 +3,7 @@ package io.leasehold.checks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
@@ -54,7 +55,8 @@ final class ReleasedApiTest {
         List<Path> classes = Stream.concat(Release.modules(Project.ROOT).stream(), modules.apply(Project.ROOT).stream()).distinct()
                 .map(module -> module.resolve("target/classes")).toList();
         assertThat(packages).isNotEmpty();
-        assertThat(ApiComparison.breaks(List.of(jars), List.of(Jars.pack(scratch.resolve("current.jar"), classes)), packages)).isEmpty();
+        assertThat(ApiComparison.breaks(List.of(jars), List.of(Jars.pack(scratch.resolve("current.jar"), classes)), packages,
+                release.guardsInternals())).isEmpty();
     }
 
     @ParameterizedTest
@@ -71,6 +73,7 @@ final class ReleasedApiTest {
     @CsvSource(delimiter = '|', textBlock = """
             class A { public void a() {} }  | class A {}                                               | REMOVED METHOD
             class A { public void a() {} }  | class A { public void a() throws Exception {} }          | NEW EXCEPTION
+            class A { public void a() {} }  | class A { @InternalApi public void a() {} }              | REMOVED METHOD
             class A { public class B {} }   | class A {}                                               | REMOVED CLASS
             interface A {}                  | interface A { void a(); }                                | NEW METHOD
             record A(int a) {}              | record A(int a, int b) { public A(int a) { this(a, 0); } } | components
@@ -82,7 +85,7 @@ final class ReleasedApiTest {
             sealed interface A { enum B implements A {} } | sealed interface A { enum B implements A {} enum C implements A {} } | cases
             """)
     void aBreakingChangeIsFound(String before, String after, String finding) throws Exception {
-        assertThat(breaks(before, after)).singleElement().asString().contains(finding);
+        assertThat(breaks(before, after, false)).singleElement().asString().contains(finding);
     }
 
     @ParameterizedTest
@@ -93,16 +96,31 @@ final class ReleasedApiTest {
             final class A {}                       | sealed class A { static final class B extends A {} }
             """)
     void aCompatibleChangePasses(String before, String after) throws Exception {
-        assertThat(breaks(before, after)).isEmpty();
+        assertThat(breaks(before, after, false)).isEmpty();
     }
 
-    private List<String> breaks(String before, String after) throws Exception {
-        return ApiComparison.breaks(List.of(sample("before", before)), List.of(sample("after", after)), Set.of("sample"));
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            class A { @InternalApi public void a() {} }  | class A {}
+            class A { @InternalApi public int a; }       | class A {}
+            @InternalApi class A { public void a() {} }  | @InternalApi class A {}
+            @InternalApi class A { public enum B { C } } | @InternalApi class A { public enum B { C, D } }
+            """)
+    void whatIsInternalMayChange_unlessOneOfTheFirstThreeReleasesHasIt(String before, String after) throws Exception {
+        assertThat(breaks(before, after, false)).isEmpty();
+        assertThat(breaks(before, after, true)).hasSize(1);
+        assertThat(List.of(Release.V0_1_0, Release.V0_2_0, Release.V0_3_0)).allMatch(Release::guardsInternals);
+    }
+
+    private List<String> breaks(String before, String after, boolean guardsInternals) throws Exception {
+        return ApiComparison.breaks(List.of(sample("before", before)), List.of(sample("after", after)), Set.of("sample"), guardsInternals);
     }
 
     private Path sample(String name, String declaration) throws IOException {
-        Path source = Files.writeString(scratch.resolve("A.java"), "package sample; public " + declaration);
-        assertThat(Javac.compile(List.of(source), "", scratch.resolve(name))).isEmpty();
+        Path source = Files.writeString(scratch.resolve("A.java"),
+                "package sample; import " + InternalApi.class.getName() + "; public " + declaration);
+        assertThat(Javac.compile(List.of(source), Project.ROOT.resolve("rdma-core/target/classes").toString(),
+                scratch.resolve(name))).isEmpty();
         return Jars.pack(scratch.resolve(name + ".jar"), List.of(scratch.resolve(name)));
     }
 
