@@ -51,10 +51,11 @@ import org.jspecify.annotations.Nullable;
 ///   [#remove(Object, Object)], [#replace(Object, Object, Object)], [#containsValue(Object)] and the views; [#equals(Object)] compares
 ///   as [Map] says. Iterators and bulk operations identify an entry by the bytes that they read, so a caller may change the decoded
 ///   key or value in place.
-/// - A key may be encoded in up to 64 KiB, a value in up to 64 MiB.
+/// - A key may be encoded in up to 64 KiB, a value in up to 64 MiB. In a cache, and in an unreplicated map with events, both have up to
+///   1 MiB together.
 /// - The functions given to [#compute] and its kin run in the caller, outside any lock, and run again if another client changes
 ///   the entry meanwhile: they should have no side effects.
-/// - [#size()], [#mappingCount()] and [#isEmpty()] read counters, in one round trip. They are exact when no operation is under
+/// - [#size()], [#mappingCount()] and [#isEmpty()] read the counters of each partition. They are exact when no operation is under
 ///   way, as long as no client has died, and no session ended, in the middle of an insertion or removal.
 ///
 /// An entry may have a *time to live*, by [MapOptions#timeToLive()] or by the call that writes it. Every write sets it anew: an
@@ -64,7 +65,9 @@ import org.jspecify.annotations.Nullable;
 /// in [#mappingCount()], until it is replaced or a janitor removes it: a role that the open, writable handles take in turn. A handle
 /// that has neither written nor read such entries checks for them at growing intervals, at most 32 janitor pauses apart.
 ///
-/// One-sided round trips to the node, where nothing is split and others do not change the same entry:
+/// Over TCP and shared memory, an operation on one key is by default a call, which takes one round trip. A map with events or replicas is
+/// written by calls on any link. The one-sided path takes these round trips,
+/// where nothing is split and others do not change the same entry:
 ///
 /// | operation | round trips | if this handle has used the key before and nobody has moved it |
 /// |---|---|---|
@@ -75,8 +78,9 @@ import org.jspecify.annotations.Nullable;
 /// | insertion | 3 | 3 |
 /// | [#batch()], [#getAll], [#putAll], [#computeAll], [#removeAll] | the same for 64 keys as for one | |
 ///
-/// Of a cluster it is the same, as long as an entry's block is on the node of its subtable: where a split has moved the subtable to
-/// another node, it is one more.
+/// A cluster divides the keys into [partitions][MapBuilder#partitions], each of which lies on one node. An operation on one key costs the
+/// same there. In an [unpartitioned][MapBuilder#unpartitioned] map it takes one more round trip if a split has moved the entry's
+/// subtable to another node.
 ///
 /// Values over 16 KiB take one more when read. A [NearCache], if the handle has one, saves the transfer of the value, or the round
 /// trip.

@@ -1,2 +1,2 @@
-/// The interface through which structures use remote memory, and the timeouts and retries of their operations.
+/// The interface through which structures use remote memory.
 package io.leasehold.structures.internal.memory;
