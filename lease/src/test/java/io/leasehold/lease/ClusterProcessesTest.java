@@ -155,6 +155,7 @@ final class ClusterProcessesTest {
         try (Session another = Session.connect(cluster, SessionOptions.defaults())) {
             assertThat(another.openOrCreate("while it is away", 64).created()).as("by a client that knows the nodes").isTrue();
         }
+        put(session, places[0], -17);
         memcached.restart();
         try (Cluster newcomer = Cluster.watch(MemcachedConf.read(conf), id, Duration.ofSeconds(10))) {
             newcomer.await(NODES, PATIENCE);
@@ -162,7 +163,7 @@ final class ClusterProcessesTest {
                 assertThat(late.open("while it is away").created()).isFalse();
             }
         }
-        assertThat(get(session, places[0])).isNotNegative();
+        assertThat(get(session, places[0])).isEqualTo(-17);
     }
 
     @Test
