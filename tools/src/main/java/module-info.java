@@ -8,6 +8,7 @@ module io.leasehold.tools {
     requires info.picocli;
     requires io.leasehold.lease;
     requires io.leasehold.structures;
+    requires java.logging;
     requires jdk.httpserver;
     requires micrometer.core;
     requires micrometer.registry.prometheus;

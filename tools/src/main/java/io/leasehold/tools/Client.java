@@ -2,14 +2,17 @@ package io.leasehold.tools;
 
 import com.google.common.base.Joiner;
 import com.google.common.base.Preconditions;
+import com.google.common.base.Utf8;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
+import io.leasehold.tools.display.Terminal;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +27,8 @@ import picocli.CommandLine.Spec;
 
 /// What the commands on structures share: the options that lead to the nodes, and the two forms of output.
 final class Client {
+    private static final int NAME_BYTES_MAX = 255;
+
     @Mixin
     private final Nodes nodes;
 
@@ -87,12 +92,6 @@ final class Client {
         return file;
     }
 
-    /// The bytes of a value that is given either as an argument or by `--file`.
-    byte[] value(Notation notation, @Nullable String text, @Nullable Path path) throws IOException {
-        Preconditions.checkArgument((text == null) != (path == null), "give either a VALUE or --file");
-        return text != null ? notation.parse(text) : notation.require(file(path).orElseThrow().read());
-    }
-
     boolean namesNodes() {
         return nodes.areNamed();
     }
@@ -101,8 +100,15 @@ final class Client {
         return json;
     }
 
+    /// The library would speak of the heap or the memory behind the name.
+    static String checkName(String name) {
+        Preconditions.checkArgument(!name.isEmpty(), "the name of the structure is empty");
+        Preconditions.checkArgument(Utf8.encodedLength(name) <= NAME_BYTES_MAX, "the name is longer than %s bytes", NAME_BYTES_MAX);
+        return name;
+    }
+
     static StructureInfo require(Leasehold client, String name) {
-        return client.describe(name).orElseThrow(() -> NoSuchNameException.of("there is no structure '" + name + "'", null));
+        return client.describe(checkName(name)).orElseThrow(() -> NoSuchNameException.of("there is no structure '" + name + "'", null));
     }
 
     static boolean isCache(StructureInfo found) {
@@ -126,10 +132,25 @@ final class Client {
     /// @param shown how many of the first fields a person gets to see
     void print(Map<String, ?> fields, int shown) {
         if (json || shown > 0) {
-            println(json ? Json.of(fields)
+            println(json ? Json.of(forJson(fields))
                     : fields.values().stream().limit(shown).map(value -> Terminal.quoted(value.toString()))
                             .collect(Collectors.joining("\t")));
         }
+    }
+
+    /// Where a person would see a key or a value otherwise, that text follows in a field of its own.
+    private static Map<String, Object> forJson(Map<String, ?> fields) {
+        Map<String, Object> all = new LinkedHashMap<>(fields);
+        fields.forEach((name, value) -> {
+            if (value instanceof Shown shown) {
+                all.put(name, shown.field());
+                String text = shown.toString();
+                if (!text.equals(shown.field().toString())) {
+                    all.put(name + "Text", text);
+                }
+            }
+        });
+        return all;
     }
 
     /// As [#print], after a change, so that a script does not take a lost output for a command that did nothing.

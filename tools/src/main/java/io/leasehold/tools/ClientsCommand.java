@@ -4,6 +4,7 @@ import com.google.common.collect.ImmutableMap;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.tools.display.Terminal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

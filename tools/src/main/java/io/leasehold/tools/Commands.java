@@ -3,12 +3,14 @@ package io.leasehold.tools;
 import com.google.common.collect.ImmutableSortedMap;
 import com.google.common.collect.Maps;
 import io.leasehold.rdma.text.TimeSpan;
+import io.leasehold.tools.display.Terminal;
 import io.leasehold.tools.version.Version;
 import java.lang.reflect.AnnotatedElement;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -56,6 +58,11 @@ final class Commands {
             message = (isCommand ? "There is no command '" + word + "'." : message)
                     + Stream.concat(synonym, unmatched.getSuggestions().stream()).findFirst()
                             .map(meant -> " Did you mean '" + meant + "'?").orElse("");
+            if (unmatched.isUnknownOption() && !line.getCommandSpec().positionalParameters().isEmpty()) {
+                message += " Write -- before an argument that begins with a dash.";
+            }
+        } else if (message.startsWith("Missing required subcommand")) {
+            message = "Add one of the subcommands " + String.join(", ", new TreeSet<>(line.getSubcommands().keySet())) + ".";
         }
         line.getErr().println(Terminal.harmless(message) + " See '" + (line.getCommandSpec().qualifiedName() + " --help").strip() + "'.");
         return ExitStatus.USAGE.code;

@@ -111,6 +111,7 @@ final class ConfigureCommand implements Callable<Integer> {
     private void configureCache(Leasehold client, StructureInfo info) {
         refuse(info, "--maximum-size, --maximum-bytes, --expire-after-write and --expire-after-access", capacity, visibility,
                 maxDeliveries);
+        Preconditions.checkArgument(maximumSize == null || maximumBytes == null, "give either --maximum-size or --maximum-bytes");
         CacheBuilder<byte[], byte[]> cache = client.cache(name, Codec.raw(info.codecs().get(0)), Codec.raw(info.codecs().get(1)));
         Optional.ofNullable(maximumSize).ifPresent(entries -> cache.maximumSize(want("maximumSize", entries)));
         Optional.ofNullable(maximumBytes).ifPresent(size -> cache.maximumBytes(want("maximumBytes", ByteSize.parse(size, Long.MAX_VALUE))));

@@ -45,6 +45,7 @@ final class DumpCommands {
         Preconditions.checkArgument(!file.toString().equals("-"), "give a file; for a pipe, write /dev/stdout");
         Progress progress = new Progress(io::note, System::nanoTime);
         List<String> wanted = Objects.requireNonNullElse(names, List.of());
+        wanted.forEach(Client::checkName);
         if (directories == null) {
             return io.run(client -> write(io, new ClientSource(new Contents.Job(client, InstantSource.system(), progress), wanted), file,
                     replaces, progress, Map::of));

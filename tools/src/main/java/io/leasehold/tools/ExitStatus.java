@@ -4,11 +4,13 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.tools.display.Terminal;
 import java.io.PrintWriter;
 import java.nio.file.NoSuchFileException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// How a command ends. Scripts rely on the codes.
@@ -21,6 +23,10 @@ enum ExitStatus {
     FULL(5, "a node, a quota or a queue has no room"),
     UNKNOWN(6, "the command failed, but may have changed something"),
     INCOMPLETE(7, "the dump was written, but lacks something");
+
+    /// The library names its internal heap and a Java option, neither of which the user of a command knows.
+    private static final Pattern NO_MEMORY =
+            Pattern.compile("^(.*?): .* failed after \\d+ \\S+: (\\d+ bytes were asked for.*); raise .*", Pattern.DOTALL);
 
     final int code;
     private final String meaning;
@@ -46,6 +52,8 @@ enum ExitStatus {
         String message = switch (failure) {
             case NoSuchFileException missing -> missing.getFile() + ": no such file or directory";
             case java.nio.file.AccessDeniedException denied -> denied.getFile() + ": permission denied";
+            case CapacityException full -> NO_MEMORY.matcher(String.valueOf(full.getMessage()))
+                    .replaceFirst("$1 is full: $2; remove data, or give the node more --memory");
             case InterruptedException _ -> "interrupted";
             default -> Objects.requireNonNullElse(failure.getMessage(), failure.toString());
         };

@@ -8,9 +8,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Set;
-import org.jline.reader.Parser;
-import org.jline.reader.SyntaxError;
-import org.jline.reader.impl.DefaultParser;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -20,7 +17,6 @@ import picocli.CommandLine.ParameterException;
 final class Interpreter {
     private static final int LINE_BYTES_MAX = 1 << 20;
 
-    private final Parser parser = new DefaultParser().eofOnUnclosedQuote(true).eofOnEscapedNewLine(true);
     private final CommandLine commands;
     private final CommandLine shell;
 
@@ -31,10 +27,6 @@ final class Interpreter {
         commands.getCommandSpec().mixinStandardHelpOptions(true).usageMessage().description("Tab completes, and exit or Ctrl-D ends.");
         Commands.ALL.values().forEach(command -> commands.addSubcommand(CommandSpec.forAnnotatedObject(command)));
         Commands.configure(commands).setOut(shell.getOut()).setErr(shell.getErr()).setExecutionStrategy(this::execute);
-    }
-
-    Parser parser() {
-        return parser;
     }
 
     CommandLine commands() {
@@ -59,16 +51,30 @@ final class Interpreter {
         return Set.of("exit", "quit").contains(line.strip());
     }
 
+    private static boolean isEmpty(String line) {
+        return line.isBlank() || line.stripLeading().startsWith("#");
+    }
+
+    /// Whether a quote or a backslash leads on to a further line.
+    static boolean isUnfinished(String line) {
+        try {
+            return !isEmpty(line) && ShellWords.split(line).isEmpty();
+        } catch (IllegalArgumentException _) {
+            // Running the line explains the mistake.
+            return false;
+        }
+    }
+
     /// Returns the exit status of one line.
     int run(String line) {
-        if (line.isBlank() || line.stripLeading().startsWith("#")) {
+        if (isEmpty(line)) {
             return ExitStatus.OK.code;
         }
         try {
-            // At the cursor the parser would add an empty word.
-            return commands.execute(parser.parse(line, 0, Parser.ParseContext.ACCEPT_LINE).words().toArray(String[]::new));
-        } catch (SyntaxError _) {
-            return refuse("a quote is not closed, or the line ends with a backslash");
+            return ShellWords.split(line).map(words -> commands.execute(words.toArray(String[]::new)))
+                    .orElseGet(() -> refuse("a quote is not closed, or the line ends with a backslash"));
+        } catch (IllegalArgumentException e) {
+            return refuse(String.valueOf(e.getMessage()));
         }
     }
 
@@ -82,7 +88,8 @@ final class Interpreter {
                 break;
             }
             int code = bytes.length > LINE_BYTES_MAX ? refuse("the line is longer than 1 MiB; pass its value by --file")
-                    : Utf8.isWellFormed(bytes) && !line.contains("\r") ? run(line) : refuse("save the script as UTF-8, with LF or CRLF");
+                    : Utf8.isWellFormed(bytes) && CharMatcher.anyOf("\r\0").matchesNoneOf(line) ? run(line)
+                    : refuse("save the script as UTF-8, with LF or CRLF");
             if (code != ExitStatus.OK.code && code != ExitStatus.ABSENT.code) {
                 shell.getErr().println("shell: line " + number + " failed, so the lines after it have not run");
                 return code;

@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.leasehold.structures.Members;
 import io.leasehold.tools.Watch.Look;
+import io.leasehold.tools.display.Terminal;
 import java.util.List;
 import java.util.Map;
 

@@ -64,12 +64,17 @@ public final class LeaseholdMain implements Callable<Integer> {
                 return;
             }
         }
+        LogNotes.install();
         System.exit(execute(arguments));
     }
 
     static int execute(String... arguments) {
         if (Stream.of(arguments).anyMatch(argument -> argument.contains("\uFFFD"))) {
             System.err.println("leasehold: an argument is not in the encoding of the locale; set LC_ALL=C.UTF-8");
+            return ExitStatus.USAGE.code;
+        }
+        if (ShellWords.hasTornQuotation(Stream.of(arguments).takeWhile(argument -> !argument.equals("--")).toList())) {
+            System.err.println("leasehold: curly quotes do not hold words together; write \" in their place, or -- before them");
             return ExitStatus.USAGE.code;
         }
         // System.out would hide that a pipe has been closed.

@@ -6,6 +6,7 @@ import io.leasehold.structures.Members;
 import io.leasehold.structures.Members.Member;
 import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.tools.Watch.Look;
+import io.leasehold.tools.display.Terminal;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;

@@ -4,6 +4,7 @@ import io.leasehold.lease.NodeUsage;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.tools.display.Terminal;
 import io.leasehold.tools.types.Sized;
 import io.leasehold.tools.types.Types;
 import java.io.IOException;
@@ -18,6 +19,9 @@ import picocli.CommandLine.Parameters;
 
 /// The commands that take a structure as a whole.
 final class NameCommands {
+    /// In JSON, `kind` and `type` keep the coarser values that scripts know.
+    private static final String KIND_NAME = "kindName";
+
     private NameCommands() {
     }
 
@@ -61,8 +65,9 @@ final class NameCommands {
                 StructureInfo info = sized.info();
                 Map<String, Object> fields = fields(info);
                 sized.entries().ifPresent(entries -> fields.put("size", entries));
+                fields.put(KIND_NAME, info.type());
                 io.print(fields, 0);
-                table.row(List.of(Terminal.quoted(info.name()), info.kind() == Kind.OTHER ? info.type() : info.kind().toString(),
+                table.row(List.of(Terminal.quoted(info.name()), info.type(),
                         info.codecs().isEmpty() ? "-" : Terminal.quoted(String.join(", ", info.codecs())),
                         info.replicas() == 0 ? "-" : String.valueOf(info.replicas()),
                         info.bytes() == 0 ? "-" : Quantity.bytes(info.bytes()), sized.entries().map(Quantity::count).orElse("-")));
@@ -88,8 +93,10 @@ final class NameCommands {
             Map<String, Object> fields = fields(info);
             fields.putAll(Types.sizeOf(client, info));
             if (io.isJson()) {
+                fields.put(KIND_NAME, info.type());
                 io.print(fields, 0);
             } else {
+                fields.put("kind", info.type());
                 fields.forEach((field, value) -> io.println(field + ": " + Terminal.quoted(value.toString())));
             }
             return ExitStatus.OK;

@@ -6,6 +6,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.tools.display.Terminal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

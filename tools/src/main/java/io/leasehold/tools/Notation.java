@@ -1,26 +1,40 @@
 package io.leasehold.tools;
 
+import com.google.common.base.Ascii;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Utf8;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
+import io.leasehold.structures.StructureInfo;
+import io.leasehold.tools.display.StoredText;
+import io.leasehold.tools.display.Terminal;
 import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// How the command line writes the values of one codec. Those of a codec that it does not know are hexadecimal, after `0x`.
 ///
 /// @param codec the name of the codec
-record Notation(String codec) {
+/// @param components the names that the components of its records may have
+record Notation(String codec, List<String> components) {
     static final String KNOWN = "utf-8, bytes, int, long or uuid";
-    private static final String HEX = "0x";
+    static final String HEX = "0x";
+    private static final int ECHO_CHARS_MAX = 80;
     private static final String ORDERED = "ordered-";
     private static final Map<String, Integer> LENGTHS = Map.of("int", 4, "long", 8, "double", 8, "uuid", 16);
     private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+
+    Notation(String codec) {
+        this(codec, List.of());
+    }
 
     /// The notation of a new structure.
     static Notation ofNew(String codec) {
@@ -29,9 +43,9 @@ record Notation(String codec) {
         return new Notation(codec);
     }
 
-    /// The same for values, whose codec by default takes whatever their source can hold.
-    static Notation ofNew(@Nullable String codec, boolean isFromFile) {
-        return ofNew(codec != null ? codec : isFromFile ? "bytes" : "utf-8");
+    /// The notation of a structure's values or elements.
+    static Notation ofValues(StructureInfo info, @Nullable List<String> components) {
+        return new Notation(info.codecs().getLast(), components == null ? List.of() : components.stream().map(String::strip).toList());
     }
 
     /// The notation of the keys of a new sorted map.
@@ -43,8 +57,21 @@ record Notation(String codec) {
         return Codec.raw(codec);
     }
 
-    private boolean isText() {
+    boolean isBytes() {
+        return codec.equals("bytes") || codec.equals("ordered-bytes");
+    }
+
+    boolean hasFixedLength() {
+        return length() > 0;
+    }
+
+    boolean isText() {
         return codec.equals("utf-8") || codec.startsWith("json:");
+    }
+
+    /// Whether `text` shows an object, which [#parse] cannot encode.
+    boolean needsSearch(String text) {
+        return StoredText.knows(codec) && !text.startsWith(HEX);
     }
 
     byte[] parse(String text) {
@@ -63,7 +90,8 @@ record Notation(String codec) {
                         : HexFormat.of().parseHex(text.startsWith(HEX) ? text.substring(HEX.length()) : HEX);
             };
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("'" + text + "' is no value of the codec '" + codec + "'"
+            String start = Ascii.truncate(text, ECHO_CHARS_MAX, "...");
+            throw new IllegalArgumentException("'" + start + "' is no value of the codec '" + codec + "'"
                     + (length() > 0 ? "" : "; write its bytes as 0x and pairs of hexadecimal digits"), e);
         }
     }
@@ -77,14 +105,8 @@ record Notation(String codec) {
         return LENGTHS.getOrDefault(codec.substring(codec.startsWith(ORDERED) ? ORDERED.length() : 0), 0);
     }
 
-    private boolean isValue(byte[] bytes) {
+    boolean isValue(byte[] bytes) {
         return isText() ? Utf8.isWellFormed(bytes) : length() == 0 || length() == bytes.length;
-    }
-
-    /// Returns `bytes`, unless programs could not decode them.
-    byte[] require(byte[] bytes) {
-        Preconditions.checkArgument(isValue(bytes), "the file holds no value of the codec '%s'; the codec 'bytes' takes any file", codec);
-        return bytes;
     }
 
     private static <T> byte[] encode(Codec<T> codec, T value) {
@@ -93,8 +115,28 @@ record Notation(String codec) {
         return bytes;
     }
 
+    Shown show(byte[] value) {
+        return show(value, Terminal::isProse);
+    }
+
+    /// Bytes appear as text only if that needs no escapes, so that it can be typed back.
+    Shown showKey(byte[] key) {
+        return show(key, text -> Terminal.quoted(text).strip().equals(text) && !text.startsWith("-"));
+    }
+
+    /// A text that begins with `0x` would be taken for other bytes.
+    private Shown show(byte[] bytes, Predicate<String> isReadable) {
+        Object field = field(bytes);
+        return new Shown(field, () -> (isBytes() ? asText(bytes).filter(isReadable) : StoredText.of(codec, bytes, components))
+                .filter(text -> !text.isEmpty() && !text.startsWith(HEX)).orElseGet(field::toString));
+    }
+
+    private static Optional<String> asText(byte[] bytes) {
+        return Optional.of(bytes).filter(Utf8::isWellFormed).map(text -> new String(text, StandardCharsets.UTF_8));
+    }
+
     /// A number or a string. Bytes that are no value of the codec are hexadecimal.
-    Object show(byte[] bytes) {
+    private Object field(byte[] bytes) {
         MemorySegment stored = MemorySegment.ofArray(bytes);
         return switch (isValue(bytes) ? isText() ? "utf-8" : codec : "bytes") {
             case "utf-8" -> Codec.UTF_8.decode(stored);

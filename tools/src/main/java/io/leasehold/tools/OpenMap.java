@@ -1,5 +1,6 @@
 package io.leasehold.tools;
 
+import com.google.common.base.Preconditions;
 import com.google.common.collect.Streams;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
@@ -7,8 +8,10 @@ import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +34,20 @@ record OpenMap(Map<byte[], byte[]> map, Notation keys, Notation values) {
         return (RemoteHashMap<byte[], byte[]>) map;
     }
 
-    boolean delete(String key) {
-        return map instanceof RemoteHashMap ? hashed().delete(keys.parse(key)) : map.remove(keys.parse(key)) != null;
+    /// The bytes of a key. The text of an object lacks some of them, so a scan must find it; the result is empty if none does.
+    Optional<byte[]> key(String text) {
+        if (!keys.needsSearch(text)) {
+            return Optional.of(keys.parse(text));
+        }
+        List<byte[]> found = scan(null, null).map(RemoteHashMap.Scanned::key).filter(key -> keys.showKey(key).toString().equals(text))
+                .toList();
+        Preconditions.checkArgument(found.stream().allMatch(key -> Arrays.equals(key, found.getFirst())),
+                "several keys look like %s; give the bytes that `scan --json` prints", text);
+        return found.stream().findAny();
+    }
+
+    boolean delete(byte[] key) {
+        return map instanceof RemoteHashMap ? hashed().delete(key) : map.remove(key) != null;
     }
 
     /// The entries. Those of a sorted map begin with `from`, and end before `to`.

@@ -44,12 +44,13 @@ final class PlainCommand {
 
     private static OptionalInt run(String name, List<String> words, Client io) throws IOException, InterruptedException {
         return switch (name + "/" + words.size()) {
-            case "get/1" -> OptionalInt.of(EntryCommands.get(io, words.get(0), null, null));
-            case "get/2" -> OptionalInt.of(EntryCommands.get(io, words.get(0), words.get(1), null));
+            case "get/1" -> OptionalInt.of(EntryCommands.get(io, new Escapes(), words.get(0), null, null, null));
+            case "get/2" -> OptionalInt.of(EntryCommands.get(io, new Escapes(), words.get(0), words.get(1), null, null));
             case "put/3" -> OptionalInt.of(new PutCommand(io, words.get(0), words.get(1), words.get(2)).call());
-            case "remove/2" -> OptionalInt.of(EntryCommands.remove(io, words.get(0), words.get(1)));
+            case "remove/2" -> OptionalInt.of(EntryCommands.remove(io, new Escapes(), words.get(0), words.get(1)));
             case "add/1" -> OptionalInt.of(EntryCommands.add(io, words.get(0), 1, 0));
-            case "push/2" -> OptionalInt.of(QueueCommands.push(io, words.get(0), words.get(1), null, null, Duration.ZERO, null, 0));
+            case "push/2" ->
+                    OptionalInt.of(QueueCommands.push(io, words.get(0), words.get(1), new ValueInput(), null, Duration.ZERO, null, 0));
             case "pop/1" -> OptionalInt.of(QueueCommands.pop(io, words.get(0), null, Duration.ZERO));
             default -> OptionalInt.empty();
         };

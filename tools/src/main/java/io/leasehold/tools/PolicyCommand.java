@@ -6,6 +6,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.PolicyFile;
 import io.leasehold.lease.Quota;
+import io.leasehold.tools.display.Terminal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.leasehold.tools;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
+import io.leasehold.tools.display.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,11 +12,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jline.reader.Candidate;
+import org.jline.reader.EOFError;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.ParsedLine;
+import org.jline.reader.Parser;
 import org.jline.reader.UserInterruptException;
+import org.jline.reader.impl.DefaultParser;
 import org.jline.terminal.TerminalBuilder;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -36,7 +40,7 @@ final class Prompt {
     int run() throws IOException {
         try (org.jline.terminal.Terminal terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
             // Expansion would take ! and \ out of values.
-            LineReader reader = LineReaderBuilder.builder().terminal(terminal).parser(interpreter.parser())
+            LineReader reader = LineReaderBuilder.builder().terminal(terminal).parser(Prompt::parse)
                     .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                     .completer((_, line, found) -> candidates(line).map(Candidate::new).forEach(found::add)).build();
             history().ifPresent(file -> reader.setVariable(LineReader.HISTORY_FILE, file));
@@ -47,6 +51,14 @@ final class Prompt {
             }
             return ExitStatus.OK.code;
         }
+    }
+
+    /// JLine's words serve only the completion.
+    private static ParsedLine parse(String line, int cursor, Parser.ParseContext context) {
+        if (context == Parser.ParseContext.ACCEPT_LINE && Interpreter.isUnfinished(line)) {
+            throw new EOFError(-1, -1, "the line is unfinished", "quote");
+        }
+        return new DefaultParser().parse(line, cursor, context);
     }
 
     private static String read(LineReader reader) {

@@ -5,11 +5,12 @@ import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.ObjectBuilder;
+import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,8 @@ import picocli.CommandLine.Parameters;
 /// Writes one entry, and has the options of a new map.
 @Command(name = "put", mixinStandardHelpOptions = true, description = "Sets the value of a key. It creates the map if there is none.")
 final class PutCommand implements Callable<Integer> {
+    private static final int SORTED_VALUE_BYTES_MAX = 1 << 20;
+
     @Mixin
     private final Client io;
 
@@ -35,8 +38,11 @@ final class PutCommand implements Callable<Integer> {
     @Parameters(index = "2", arity = "0..1", paramLabel = "VALUE", description = "written as a key is; leave it out with --file")
     private @Nullable String value;
 
-    @Option(names = "--file", paramLabel = "FILE", description = ValueFile.READ)
-    private @Nullable Path file;
+    @Mixin
+    private final ValueInput input = new ValueInput();
+
+    @Mixin
+    private final Escapes escapes = new Escapes();
 
     @Option(names = "--ttl", paramLabel = "TIME", description = "the time to live, as 30s or 7d")
     private Duration ttl = Duration.ZERO;
@@ -72,15 +78,30 @@ final class PutCommand implements Callable<Integer> {
         return io.run(this::put);
     }
 
+    /// A map checks them too, but only once it exists.
+    private void checkLengths(int keyBytes, int valueBytes) {
+        Preconditions.checkArgument(keyBytes <= Edit.KEY_BYTES_MAX, "the key has %s bytes, and the limit is 64 KiB", keyBytes);
+        Preconditions.checkArgument(!wantsSorted || valueBytes <= SORTED_VALUE_BYTES_MAX,
+                "the value has %s bytes, and the limit of a sorted map is 1 MiB", valueBytes);
+        Preconditions.checkArgument(!wantsEvents || replicas != 0 || RemoteCache.takes(keyBytes, valueBytes),
+                "the entry has %s bytes, and the limit of a map with events is 1 MiB", keyBytes + valueBytes);
+    }
+
     private ExitStatus put(Leasehold client) throws IOException {
-        Optional<StructureInfo> found = client.describe(name).map(info -> Client.requireKind(info, Kind.MAP, Kind.SORTED_MAP));
+        Optional<StructureInfo> found = client.describe(Client.checkName(name))
+                .map(info -> Client.requireKind(info, Kind.MAP, Kind.SORTED_MAP));
         Notation keys = found.map(info -> new Notation(info.codecs().getFirst()))
                 .orElseGet(() -> wantsSorted ? Notation.ofNew(keyCodec).ordered() : Notation.ofNew(keyCodec));
         Notation values = found.map(info -> new Notation(info.codecs().getLast()))
-                .orElseGet(() -> Notation.ofNew(valueCodec, file != null));
+                .orElseGet(() -> input.notationOfNew(valueCodec));
         // Wrong input must not leave a new map behind.
-        byte[] keyBytes = keys.parse(key);
-        byte[] valueBytes = io.value(values, value, file);
+        String keyText = escapes.read(key);
+        byte[] keyBytes = found.filter(_ -> keys.needsSearch(keyText)).flatMap(info -> OpenMap.of(client, info).key(keyText))
+                .orElseGet(() -> keys.parse(keyText));
+        byte[] valueBytes = input.read(io, values, value == null ? null : escapes.read(value));
+        if (found.isEmpty()) {
+            checkLengths(keyBytes.length, valueBytes.length);
+        }
         if (wantsSorted || found.filter(info -> info.kind() == Kind.SORTED_MAP).isPresent()) {
             found.ifPresentOrElse(info -> Client.requireKind(info, Kind.SORTED_MAP),
                     () -> Preconditions.checkArgument(replicas != 0, "a sorted map is always replicated; add --replicas N"));

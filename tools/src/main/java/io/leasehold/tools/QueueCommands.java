@@ -1,7 +1,6 @@
 package io.leasehold.tools;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.QueueBuilder;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.StructureInfo;
@@ -34,7 +33,7 @@ final class QueueCommands {
             description = "Appends an element to a queue, or adds a job to a work queue. It creates a queue if there is neither.")
     static int push(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
             @Parameters(paramLabel = "VALUE", arity = "0..1", description = EntryCommands.KEY) @Nullable String value,
-            @Option(names = "--file", paramLabel = "FILE", description = ValueFile.READ) @Nullable Path file,
+            @Mixin ValueInput input,
             @Option(names = "--codec", paramLabel = "CODEC",
                     description = "for a new queue: " + Notation.KNOWN + " (default: utf-8, or bytes with --file)") @Nullable String codec,
             @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for room") Duration wait,
@@ -43,9 +42,9 @@ final class QueueCommands {
             @Option(names = "--replicas", paramLabel = "N", description = EntryCommands.REPLICAS) int replicas)
             throws IOException, InterruptedException {
         return io.run(client -> {
-            Optional<StructureInfo> found = client.describe(name);
-            Notation elements = found.map(QueueCommands::elementsOf).orElseGet(() -> Notation.ofNew(codec, file != null));
-            byte[] element = io.value(elements, value, file);
+            Optional<StructureInfo> found = client.describe(Client.checkName(name));
+            Notation elements = found.map(QueueCommands::elementsOf).orElseGet(() -> input.notationOfNew(codec));
+            byte[] element = input.read(io, elements, value);
             if (found.filter(Client::isWorkQueue).isPresent()) {
                 Preconditions.checkArgument(wait.isZero(), "--wait is not for a work queue, which refuses a job at once when it is full");
                 return Jobs.push(io, client.workQueue(name, elements.raw()), element, Objects.requireNonNullElse(delay, Duration.ZERO));
@@ -64,7 +63,7 @@ final class QueueCommands {
     }
 
     @Command(name = "pop", mixinStandardHelpOptions = true,
-            description = "Takes the first element of a queue or a work queue, and prints it.")
+            description = "Takes the first element of a queue, a priority queue or a work queue, and prints it.")
     static int pop(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
             @Option(names = "--file", paramLabel = "FILE", description = ValueFile.WRITE) @Nullable Path path,
             @Option(names = "--wait", paramLabel = "TIME", defaultValue = "0s", description = "how long to wait for an element")
@@ -73,6 +72,9 @@ final class QueueCommands {
         file.ifPresent(ValueFile::requireWritable);
         return io.runOnExisting(client -> {
             StructureInfo found = Client.require(client, name);
+            if (Priorities.isQueue(found)) {
+                return Priorities.pop(io, client, found, file, wait);
+            }
             Notation elements = elementsOf(found);
             if (Client.isWorkQueue(found)) {
                 return Jobs.pop(io, client.workQueue(name, elements.raw()), elements, file, wait);
@@ -84,13 +86,11 @@ final class QueueCommands {
                     return ExitStatus.ABSENT;
                 }
                 if (file.isPresent()) {
-                    file.get().write(element);
+                    file.get().writeTaken(element);
                 } else {
                     io.printAfterChange(Map.of("value", elements.show(element)), 1);
                 }
                 return ExitStatus.OK;
-            } catch (IOException e) {
-                throw OutcomeUnknownException.of("an element was taken, but could not be written: " + e.getMessage(), e);
             }
         });
     }

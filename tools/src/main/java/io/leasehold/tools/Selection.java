@@ -22,7 +22,8 @@ final class Selection {
         return limit;
     }
 
-    Predicate<Object> filter() {
+    /// Bytes are matched by their digits in JSON, and if the pattern begins with `0x`.
+    Predicate<Shown> filter(Client io) {
         // Each part between two stars takes its first match for good, so that no pattern takes exponential time.
         String parts = TOKEN.matcher(glob).results().map(token -> switch (token.group()) {
             case "*" -> ")(?>.*?";
@@ -30,6 +31,7 @@ final class Selection {
             default -> Pattern.quote(token.group(1));
         }).collect(Collectors.joining("", "(?>", "\\z)"));
         Pattern pattern = Pattern.compile(parts, Pattern.DOTALL);
-        return glob.equals("*") ? _ -> true : shown -> pattern.matcher(shown.toString()).matches();
+        boolean isForField = io.isJson() || glob.startsWith(Notation.HEX);
+        return glob.equals("*") ? _ -> true : shown -> pattern.matcher((isForField ? shown.field() : shown).toString()).matches();
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.tools;
 
+import io.leasehold.tools.display.Terminal;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,6 +3,10 @@ package io.leasehold.tools;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.ImmutableMap;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapEvent;
@@ -11,6 +15,7 @@ import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.structures.Subscription;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -26,6 +31,9 @@ import picocli.CommandLine.Parameters;
         description = {"Prints each change of a cache, or of a map that has events, until Ctrl-C.",
             "A line has the kind of change, the key and the new value. The line `missed` stands for changes that the node no longer had."})
 final class WatchCommand implements Callable<Integer> {
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+    private static final Map<String, String> MISSED = Map.of("event", "missed");
+
     @Mixin
     private final Client io = new Client();
 
@@ -35,30 +43,58 @@ final class WatchCommand implements Callable<Integer> {
     @Parameters(paramLabel = "MAP", description = "the name of the map or cache")
     private String name = "";
 
+    private long linesLeft;
+    private boolean isLost;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         return io.runOnExisting(this::watch);
     }
 
+    /// A restarted node has lost the map. Only its program knows the settings for a new one, so the command waits for that.
     private ExitStatus watch(Leasehold client) throws InterruptedException {
+        linesLeft = selection.limit();
+        isLost = false;
+        while (true) {
+            try {
+                return follow(client);
+            } catch (NodeUnavailableException | NoSuchNameException | OutcomeUnknownException e) {
+                if (!isLost) {
+                    if (!(e instanceof NodeRestartedException)) {
+                        throw e;
+                    }
+                    io.note("a node has restarted and lost '" + name + "'; waiting until a program creates it again");
+                    isLost = true;
+                }
+                Thread.sleep(RETRY_PAUSE);
+            }
+        }
+    }
+
+    private ExitStatus follow(Leasehold client) throws InterruptedException {
         StructureInfo info = Client.requireKind(Client.require(client, name), Kind.MAP);
         Preconditions.checkState(Client.isCache(info) || Backups.optionsOf(info).containsKey("events"),
                 "the %s has no events; only a new map can get them, by `put --events` or MapBuilder.events()", info);
         OpenMap open = OpenMap.of(client, info);
-        Predicate<Object> isWanted = selection.filter();
+        Predicate<Shown> isWanted = selection.filter(io);
         // A slow reader holds up the subscription, which then tells what it has missed.
         BlockingQueue<Map<String, ?>> lines = new ArrayBlockingQueue<>(2);
+        if (isLost) {
+            // The new map may change before the subscription begins.
+            lines.add(MISSED);
+        }
         try (RemoteHashMap<byte[], byte[]> map = open.hashed(); Subscription events = map.listen(event -> {
-            if (isWanted.test(open.keys().show(event.key()))) {
+            if (isWanted.test(open.keys().showKey(event.key()))) {
                 Uninterruptibles.putUninterruptibly(lines, fields(open, event));
             }
-        }, () -> Uninterruptibles.putUninterruptibly(lines, Map.of("event", "missed")))) {
+        }, () -> Uninterruptibles.putUninterruptibly(lines, MISSED))) {
             io.note("following the " + info);
-            for (long left = selection.limit(); left > 0; ) {
+            isLost = false;
+            while (linesLeft > 0) {
                 Map<String, ?> line = lines.poll(1, TimeUnit.SECONDS);
                 if (line != null) {
                     io.print(line, line.size());
-                    left--;
+                    linesLeft--;
                 } else if (!events.isActive()) {
                     // This throws the cause.
                     events.catchUp();
@@ -72,7 +108,7 @@ final class WatchCommand implements Callable<Integer> {
     }
 
     private static Map<String, ?> fields(OpenMap open, MapEvent<byte[], byte[]> event) {
-        Object key = open.keys().show(event.key());
+        Object key = open.keys().showKey(event.key());
         byte[] value = event.value();
         return value == null ? ImmutableMap.of("event", event.type(), "key", key)
                 : ImmutableMap.of("event", event.type(), "key", key, "value", open.values().show(value));

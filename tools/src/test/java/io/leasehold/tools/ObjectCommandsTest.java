@@ -63,7 +63,7 @@ final class ObjectCommandsTest {
                 arena.putLong(arena.root(), 777);
             }
             Path dump = root.resolve("all.dump");
-            assertThat(shell.ok("info", "heap")).contains("kind: memory", "type: arena");
+            assertThat(shell.ok("info", "heap")).contains("kind: arena", "type: arena");
             shell.ok("dump", dump, "heap");
             shell.ok("destroy", "heap");
             assertThat(client.list()).isEmpty();
