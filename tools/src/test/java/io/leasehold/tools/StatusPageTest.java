@@ -75,6 +75,7 @@ final class StatusPageTest {
             assertThat(page).contains("Node 2: a sync of the disk has taken more", "version " + Version.text(), ">shop<", "12 ready",
                     "75.0 % hits", "Calls a second over time", " of 64 MiB", "http-equiv=\"refresh\"")
                     .containsPattern(">&lt;b&gt;x&lt;/b&gt;<.*\"Entries\">3<").containsPattern(">catalogue<.*>node \\d<.* entries<.* ms<");
+            assertThat(page).containsPattern("\"Replicas on\">nodes \\d, ");
             assertThat(page.replace("href=\"data:,\"", "")).doesNotContain("<b>", "<script", "src=", "href=", "url(", "@import", "<form",
                     "987,654,321", "987654321", "applier");
             // Members take Java heap, but are no clients.

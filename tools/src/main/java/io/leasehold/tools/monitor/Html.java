@@ -6,6 +6,7 @@ import com.google.common.collect.Streams;
 import com.google.common.html.HtmlEscapers;
 import com.google.common.io.Resources;
 import io.leasehold.tools.Quantity;
+import io.leasehold.tools.display.Terminal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -52,7 +53,7 @@ final class Html {
 
     private static String text(Object value) {
         return value instanceof Alarm alarm ? "<strong>" + text(alarm.text) + "</strong>"
-                : HtmlEscapers.htmlEscaper().escape(value.toString().replaceAll("\\p{Cc}", "\uFFFD"));
+                : HtmlEscapers.htmlEscaper().escape(Terminal.harmless(value.toString()));
     }
 
     void paragraph(String style, String text) {

@@ -121,7 +121,7 @@ final class StatusPage {
         Map<Integer, List<Replica>> groups = members.items().stream().flatMap(member -> member.replicas().stream())
                 .collect(Collectors.groupingBy(Replica::group, TreeMap::new, Collectors.toList()));
         html.table("Raft groups", members.failure(),
-                List.of("Group", "Leader", "Term", "Nodes", "Worst lag", "Leader's sync", "Slowest sync", "Stored"),
+                List.of("Group", "Leader", "Term", "Replicas on", "Worst lag", "Leader's sync", "Slowest sync", "Stored"),
                 groups.values().stream().map(this::group));
     }
 
@@ -129,7 +129,8 @@ final class StatusPage {
         Replica latest = Collections.max(replicas, Comparator.comparingLong(Replica::term).thenComparingInt(Replica::leader));
         return List.of(latest.group() == 0 ? "catalogue" : latest.group(),
                 latest.leader() < 0 ? new Html.Alarm("none") : "node " + latest.leader(), latest.term(),
-                Joiner.on(", ").join(latest.voters()), count(replicas.stream().mapToLong(Replica::lag).max().orElseThrow()) + " entries",
+                (latest.voters().size() == 1 ? "node " : "nodes ") + Joiner.on(", ").join(latest.voters()),
+                count(replicas.stream().mapToLong(Replica::lag).max().orElseThrow()) + " entries",
                 syncTime(List.of(latest.leader())), syncTime(latest.voters()), Quantity.bytes(latest.storedBytes()));
     }
 
