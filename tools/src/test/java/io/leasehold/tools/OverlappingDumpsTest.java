@@ -101,7 +101,7 @@ final class OverlappingDumpsTest {
         client.destroyQueue("q");
         List<Future<Path>> second = new ArrayList<>();
 
-        restore(client, after("1 structures", () -> begin(second, () -> restore(other, new Progress(notes::add, () -> 0), false, file))),
+        restore(client, after("1 structure ", () -> begin(second, () -> restore(other, new Progress(notes::add, () -> 0), false, file))),
                 false, file);
 
         assertThat(List.copyOf(client.queue("q", Codec.INT).open())).hasSameSizeAs(ELEMENTS).isEqualTo(ELEMENTS);
@@ -141,7 +141,7 @@ final class OverlappingDumpsTest {
         Path file = dumpedQueue();
         client.destroyQueue("q");
 
-        assertThatThrownBy(() -> restore(client, after("1 structures", () -> {
+        assertThatThrownBy(() -> restore(client, after("1 structure ", () -> {
             other.describe("leasehold/restore").ifPresent(other::destroy);
             shell.ok("restore", file);
             Await.until(LONG, "it notices", () -> !client.lock("leasehold/restore").isHeldByCurrentThread());
@@ -154,7 +154,7 @@ final class OverlappingDumpsTest {
     void aRestoreFailsIfWhatItFillsIsDestroyed() {
         Path file = dumpedQueue();
 
-        assertThatThrownBy(() -> restore(client, after("1 structures with 2,000", () -> shell.ok("destroy", "q")), true, file))
+        assertThatThrownBy(() -> restore(client, after("1 structure with 2,000", () -> shell.ok("destroy", "q")), true, file))
                 .isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("repeat it with --replace");
         assertThat(client.list()).isEmpty();
     }
@@ -164,7 +164,7 @@ final class OverlappingDumpsTest {
         Path file = dumpedQueue();
         List<Future<Path>> dumped = new ArrayList<>();
 
-        restore(client, after("1 structures with 2,000",
+        restore(client, after("1 structure with 2,000",
                 () -> begin(dumped, () -> dump(other, new Progress(notes::add, () -> 0), directory.resolve("copy")))), true, file);
 
         assertThat(Files.mismatch(dumped.getFirst().get(), file)).isEqualTo(-1);
@@ -178,7 +178,7 @@ final class OverlappingDumpsTest {
         client.map("map", Codec.INT, Codec.INT).open().put(1, 1);
         client.session().openOrCreate("memory", 8);
         Progress progress =
-                after("1 structures", () -> Stream.of("counter", "map", "memory").forEach(name -> shell.ok("destroy", name)));
+                after("1 structure ", () -> Stream.of("counter", "map", "memory").forEach(name -> shell.ok("destroy", name)));
 
         dump(client, progress, directory.resolve("dump"), namesThem ? new String[] {"a", "counter", "map", "memory"} : new String[0]);
 
@@ -196,7 +196,7 @@ final class OverlappingDumpsTest {
         }
         client.counter("a").open().set(1);
         client.counter("b").open().set(2);
-        Progress overtaken = after("1 structures", () -> shell.ok("dump", "--force", file, "b"));
+        Progress overtaken = after("1 structure ", () -> shell.ok("dump", "--force", file, "b"));
 
         assertThatIOException().isThrownBy(() -> dump(client, overtaken, file, "a")).withMessageContaining("meanwhile");
 

@@ -73,8 +73,12 @@ public final class Progress {
         return List.copyOf(gaps);
     }
 
+    private static String counted(long count, String noun) {
+        return String.format(Locale.ROOT, "%,d %s%s", count, noun, count == 1 ? "" : "s");
+    }
+
     public String summary() {
-        return String.format(Locale.ROOT, "%,d structures with %,d items", structures, items)
+        return counted(structures, "structure") + " with " + counted(items, "item")
                 + (expired == 0 ? "" : String.format(Locale.ROOT, ", of which %,d had expired", expired));
     }
 }
