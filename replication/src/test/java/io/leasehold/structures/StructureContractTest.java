@@ -246,6 +246,7 @@ final class StructureContractTest {
 
     @ParameterizedTest
     @EnumSource
+    @SuppressWarnings("LockNotBeforeTry") // Closing must release it.
     void closingALockReleasesIt_unlessItsHandleIsShared(Backing backing) throws InterruptedException {
         try (Leasehold client = client(backing, time)) {
             RemoteLock own = client.lockBuilder(name).open();

@@ -8,6 +8,7 @@ import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ final class VocabularyTest {
 
     @Test
     void theLastWordOnALossCounts() {
-        Map<String, Runnable> failing = Map.of(
+        Map<String, Supplier<?>> failing = Map.of(
                 "map", client.map("map", Codec.INT, Codec.INT).recreateIfLost().failIfLost().open()::size,
                 "cache", client.cache("cache", Codec.INT, Codec.INT).recreateIfLost().failIfLost().open()::size,
                 "queue", client.queue("queue", Codec.INT).recreateIfLost().failIfLost().open()::size,
@@ -34,7 +35,7 @@ final class VocabularyTest {
 
         failing.keySet().forEach(client::destroy);
 
-        assertThat(failing).allSatisfy((_, read) -> assertThatThrownBy(read::run).isInstanceOf(NoSuchNameException.class));
+        assertThat(failing).allSatisfy((_, read) -> assertThatThrownBy(read::get).isInstanceOf(NoSuchNameException.class));
         assertThat(recreating.size()).isZero();
     }
 
