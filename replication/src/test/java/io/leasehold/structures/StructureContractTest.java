@@ -203,7 +203,8 @@ final class StructureContractTest {
                 assertThat(((RemoteStructure) opened.handle()).name()).isEqualTo(name);
             }
             if (row.is("lock")) {
-                client.lock(name).lock();
+                assertThat(client.lock(name).tryLock(1, TimeUnit.MINUTES)).isTrue();
+                return;
             }
             List<String> parts = client.describe(name).orElseThrow().parts();
 
@@ -228,17 +229,18 @@ final class StructureContractTest {
 
     @ParameterizedTest
     @EnumSource
-    void aStructureIsDestroyedBeforeTheLockOfItsName_whoseWaiterThenGetsIt(Backing backing) {
+    void aRepeatedDestroyLeavesTheLockOfThatName(Backing backing) {
         try (Leasehold client = client(backing, time); RemoteLock rival = client.lockBuilder(name).open()) {
             ContractRow.on(backing).findFirst().orElseThrow().open(client, name);
             client.lock(name).lock();
             CompletableFuture<Void> waiter = CompletableFuture.runAsync(rival::lock, Thread.ofPlatform()::start);
 
             assertThat(client.destroy(name)).isTrue();
+            assertThat(client.destroy(name)).isFalse();
             assertThat(client.describe(name)).map(StructureInfo::type).hasValue("lock");
             assertThat(waiter).isNotDone();
 
-            assertThat(client.destroy(name)).isTrue();
+            RemoteLock.destroy(client.session(), name);
             assertThat(waiter).succeedsWithin(TestCluster.LONG);
             assertThat(client.lock(name).whenLost()).succeedsWithin(TestCluster.LONG);
         }

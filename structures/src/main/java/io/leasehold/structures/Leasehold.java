@@ -264,21 +264,21 @@ public final class Leasehold implements AutoCloseable {
         opener.destroy(StructureTypes.SORTED_MAP, name);
     }
 
-    /// Destroys what [#describe] finds under `name`, of any kind, or what is left of a structure that has lost a node.
+    /// Destroys the structure `name`, of any kind but a lock, or what is left of one that has lost a node.
     ///
-    /// One call destroys one structure. Unreplicated memory, arenas and locks may have the name of another structure, which comes first.
-    /// If only a lock has the name, its holder loses it. [#destroyMap] and its kin never touch another kind.
+    /// A lock often has the name of the structure that it guards, and a repeated call must not take it from its holder. The nodes free an
+    /// unused lock by themselves, and [RemoteLock#destroy] breaks a held one.
     ///
-    /// @return false if there is nothing to destroy, as when another client was quicker, or the nodes have freed an unused lock
+    /// One call destroys one structure. Unreplicated memory or an arena may have the name of another structure, which comes first.
+    /// [#destroyMap] and its kin never touch another kind.
+    ///
+    /// @return false if there is nothing to destroy, as when another client was quicker
     /// @throws io.leasehold.lease.NodeUnavailableException if the structure's node stays unreachable; to give up what a dead node has
     ///         held, pass its entry of [#list] to [#destroy(StructureInfo)]
     /// @throws io.leasehold.lease.LeaseConflictException if it is an unreplicated arena that stays open for 10 s
     public boolean destroy(String name) {
-        Optional<StructureInfo> found = describe(name);
-        if (found.filter(one -> one.kind() != StructureInfo.Kind.LOCK).isEmpty() && destroyUndescribed(name)) {
-            return true;
-        }
-        return found.isPresent() && findsName(() -> destroy(found.get()));
+        return describe(name).filter(found -> found.kind() != StructureInfo.Kind.LOCK).map(found -> findsName(() -> destroy(found)))
+                .orElseGet(() -> destroyUndescribed(name));
     }
 
     /// In a cluster, [#describe] misses what has lost its root, and does not wait for the one member that the client has named.
