@@ -144,7 +144,7 @@ public final class EverydayReport {
         CategoryChart chart = new CategoryChartBuilder().width(PLOT_WIDTH).height(PLOT_HEIGHT)
                 .title("Default options on the software fabric").yAxisTitle("throughput as a multiple of Jedis").build();
         // XChart centres a rotated label under its bars, so only an upright one points at them.
-        chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.InsideNE);
+        chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.OutsideE);
         List<String> workloads = List.copyOf(turns.rowKeySet());
         for (String subject : turns.columnKeySet()) {
             chart.addSeries(LEGEND.getOrDefault(subject, subject), workloads,
