@@ -18,6 +18,8 @@ final class DurableVictimMain {
     static final String SECRET = "secret";
 
     private static final long MEMORY_BYTES = 64 << 20;
+    /// Each of these ends with its stream, whereas the engine's loops stay.
+    private static final String STREAM_THREADS = "leasehold-(member--?\\d+|node-0-providers)";
 
     private DurableVictimMain() {
     }
@@ -30,7 +32,7 @@ final class DurableVictimMain {
             IO.println(durable.node().address());
             while (IO.readln() != null) {
                 IO.println(durable.node().counts().sessions() + " sessions, " + Thread.getAllStackTraces().keySet().stream()
-                        .filter(thread -> thread.getName().matches("leasehold-(member|node)-.*")).count() + " threads that serve");
+                        .filter(thread -> thread.getName().matches(STREAM_THREADS)).count() + " threads of streams");
             }
         }
     }
