@@ -10,10 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -25,37 +23,27 @@ final class AotCache {
     private final String classPath;
     private boolean isCreated;
 
-    /// The JVM caches only classes from jars, so this packs the directories of the class path into one.
+    /// The JVM caches only classes from jars. Each directory gets its own, since several have service files of one name.
     AotCache(Path directory, String original) throws IOException {
         file = directory.resolve("classes.aot");
         recording = directory.resolve("classes.recorded");
-        Path jar = directory.resolve("classes.jar");
-        List<String> jars = new ArrayList<>(List.of(jar.toString()));
-        Set<String> packed = new HashSet<>(Set.of("module-info.class"));
-        try (ZipOutputStream out = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(jar)))) {
-            out.setLevel(0);
-            for (String part : Splitter.on(File.pathSeparator).omitEmptyStrings().split(original)) {
-                if (Files.isDirectory(Path.of(part))) {
-                    pack(Path.of(part), packed, out);
-                } else {
-                    jars.add(part);
-                }
-            }
+        List<String> jars = new ArrayList<>();
+        for (String part : Splitter.on(File.pathSeparator).omitEmptyStrings().split(original)) {
+            jars.add(Files.isDirectory(Path.of(part)) ? pack(Path.of(part), directory.resolve("classes-" + jars.size() + ".jar")) : part);
         }
         classPath = String.join(File.pathSeparator, jars);
     }
 
-    /// The first file of a name wins, as on a class path.
-    private static void pack(Path directory, Set<String> packed, ZipOutputStream out) throws IOException {
-        try (Stream<Path> paths = Files.walk(directory)) {
+    private static String pack(Path directory, Path jar) throws IOException {
+        try (ZipOutputStream out = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(jar)));
+                Stream<Path> paths = Files.walk(directory)) {
+            out.setLevel(0);
             for (Path path : paths.filter(Files::isRegularFile).toList()) {
-                String name = directory.relativize(path).toString();
-                if (packed.add(name)) {
-                    out.putNextEntry(new ZipEntry(name));
-                    Files.copy(path, out);
-                }
+                out.putNextEntry(new ZipEntry(directory.relativize(path).toString()));
+                Files.copy(path, out);
             }
         }
+        return jar.toString();
     }
 
     /// Makes `jvm` use the cache. Before [#create], it records its classes instead, and must exit in order.
