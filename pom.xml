@@ -44,6 +44,8 @@
     <test.jvm.flags/>
     <!-- The test JVMs of a module whose tests often wait, and beside which Maven has no other module to build. -->
     <test.forks.alone>2</test.forks.alone>
+    <!-- How long all tests of one module may take. -->
+    <test.module.seconds>3600</test.module.seconds>
     <!-- The JUnit tag whose tests this tier leaves out. -->
     <test.excluded.tag>unused</test.excluded.tag>
     <test.malloc/>
@@ -182,7 +184,7 @@
             <excludedGroups>${test.excluded.tag}</excludedGroups>
             <environmentVariables><GLIBC_TUNABLES>${test.malloc}</GLIBC_TUNABLES></environmentVariables>
             <!-- A test that hangs fails the build instead of holding it. -->
-            <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${test.module.seconds}</forkedProcessTimeoutInSeconds>
             <!-- Defaults: the same name with -D on mvn's command line wins, e.g. -Djqwik.tries.default=50. -->
             <systemPropertyVariables>
               <!-- Small counts and fixed seeds; bin/test sets the other tier, long. -->
@@ -249,6 +251,7 @@
         <test.jvm.flags>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.flags>
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
         <test.forks.alone>3</test.forks.alone>
+        <test.module.seconds>1800</test.module.seconds>
         <test.excluded.tag>long</test.excluded.tag>
         <!-- Each test starts nodes of its own, whose memory glibc would otherwise unmap and fault in again. -->
         <test.malloc>glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=0x40000000</test.malloc>
