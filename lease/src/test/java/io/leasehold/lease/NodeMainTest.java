@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -55,9 +56,8 @@ final class NodeMainTest {
         CountDownLatch asked = new CountDownLatch(1);
         int[] status = {-1};
         Thread thread = Thread.ofPlatform().start(() -> status[0] = run(InputStream.nullInputStream(), asked, "--memory", "1g"));
-        while (!out.toString(StandardCharsets.UTF_8).endsWith("1 GiB" + System.lineSeparator())) {
-            Thread.onSpinWait();
-        }
+        Await.until(Duration.ofSeconds(50), "the node says where it is",
+                () -> out.toString(StandardCharsets.UTF_8).contains(", 1 GiB" + System.lineSeparator()));
         String address = out.toString(StandardCharsets.UTF_8).replaceAll("(?s).* at (\\S+)/.*", "$1");
         SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft());
         try (Session session = Session.connect(address, options)) {
