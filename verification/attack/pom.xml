@@ -31,6 +31,11 @@
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-tools</artifactId>
     </dependency>
+    <!-- Writes the values of Spring's caches, from which the fuzzer starts. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-integration-support</artifactId>
+    </dependency>
     <!-- Devices that lie, to show that an attack bites. -->
     <dependency>
       <groupId>io.leasehold</groupId>

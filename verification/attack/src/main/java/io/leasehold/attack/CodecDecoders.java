@@ -100,7 +100,7 @@ final class CodecDecoders {
                 Stream.concat(Stream.of(encoded(codec, seed)), Stream.of(hexSeeds).map(HexFormat.of()::parseHex)).toList());
     }
 
-    private static <T> byte[] encoded(Codec<T> codec, T value) {
+    static <T> byte[] encoded(Codec<T> codec, T value) {
         byte[] bytes = new byte[codec.encodedBytes(value)];
         codec.encode(value, MemorySegment.ofArray(bytes));
         return bytes;

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 public final class Decoders {
     private static final List<Decoder> ALL = Stream.of(FabricDecoders.all(), RendezvousDecoders.all(), ExchangeDecoders.all(),
             LeaseDecoders.all(), StructureDecoders.all(), KvsDecoders.all(), ReplicationDecoders.all(), CodecDecoders.all(),
-            DumpDecoders.all(), SettingsDecoders.all(), TlsDecoders.all(), S3Decoders.all(), ArenaDecoders.all())
+            DumpDecoders.all(), SettingsDecoders.all(), TlsDecoders.all(), S3Decoders.all(), ArenaDecoders.all(), DisplayDecoders.all())
             .flatMap(List::stream).toList();
     /// The system property with a text that the names of the decoders to try must have.
     static final String ONLY_PROPERTY = "leasehold.fuzz.only";
