@@ -56,6 +56,7 @@ public final class Rewriter implements ClassFileTransformer {
     /// One of a process, as class and field.
     private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
             "io/leasehold/lease/internal/client/control/SessionTimer.BEATS",
+            "io/leasehold/rdma/internal/shared/ProcessLimits.OWN",
             "io/leasehold/structures/internal/client/async/HandleTimer.TASKS",
             "io/leasehold/structures/internal/client/async/HoldTimer.TASKS",
             "io/leasehold/structures/internal/client/lock/LeasedLockHold.MOVERS");
@@ -82,6 +83,16 @@ public final class Rewriter implements ClassFileTransformer {
             if (given.isModifiableClass(loaded) && concerns(loaded.getName().replace('.', '/'))) {
                 given.retransformClasses(loaded);
             }
+        }
+        OWNED.forEach(Rewriter::initializeOwnerOf);
+    }
+
+    /// A new timer reads the clock, which advances virtual time. The first run in a JVM would then differ from later runs of its seed.
+    private static void initializeOwnerOf(String field) {
+        try {
+            Class.forName(field.substring(0, field.indexOf('.')).replace('/', '.'));
+        } catch (ClassNotFoundException _) {
+            // A simulation of the fabric alone needs no other module.
         }
     }
 

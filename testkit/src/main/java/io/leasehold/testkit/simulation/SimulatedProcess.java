@@ -1,7 +1,9 @@
 package io.leasehold.testkit.simulation;
 
+import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.shared.Timer;
 import io.leasehold.rdma.internal.shared.Workers;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -105,6 +107,8 @@ public final class SimulatedProcess {
         return owned.computeIfAbsent(shared, _ -> switch (shared) {
             case Timer timer -> timer.another();
             case Workers workers -> workers.another();
+            // The host's limits and counts must not change a run, and nothing can be read below this root.
+            case ProcessLimits _ -> new ProcessLimits(Path.of("/dev/null"), () -> 0);
             default -> throw new IllegalArgumentException("no idea how to make another " + shared.getClass());
         });
     }

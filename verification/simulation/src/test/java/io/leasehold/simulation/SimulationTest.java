@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Whole clusters in virtual time, by the command that people use.
 final class SimulationTest {
     private static final int SEEDS = Tier.of(Scenario.values().length, 2_000);
-    private static final int REPEATED_SEEDS = 27;
+    private static final int REPEATED_SEEDS = Tier.of(Scenario.values().length, 27);
     private static final long TIMEOUT_SECONDS = 1_200;
 
     @TempDir
@@ -40,7 +40,6 @@ final class SimulationTest {
     }
 
     @Test
-    @Tag("long")
     void aSeedGoesTheSameWayTwice() throws Exception {
         assertThat(simulate(0, "--twice", "--seeds", Integer.toString(REPEATED_SEEDS))).contains(REPEATED_SEEDS + " seeds passed");
     }
