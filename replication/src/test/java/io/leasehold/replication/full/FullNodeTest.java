@@ -1,6 +1,7 @@
 package io.leasehold.replication.full;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.CapacityException;
@@ -8,7 +9,9 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.replication.full.Tenant.Kind;
 import io.leasehold.replication.full.Tenant.Shape;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.nio.file.Path;
@@ -125,6 +128,19 @@ final class FullNodeTest {
     @Tag("long")
     void soDoesOneWithAnyKindOrMixture(Plan plan) throws Exception {
         aFullNodeRefuses_andGoesOn(plan);
+    }
+
+    @Test
+    void aLongWriteIsTakenIfItFitsAlone_andIsOtherwiseRefusedAsTooLong() throws Exception {
+        try (SmallNodes nodes = new SmallNodes(root, 1, "256m", List.of("-Xmx96m", G1))) {
+            nodes.start();
+            try (Leasehold client = nodes.connect("")) {
+                RemoteHashMap<Integer, byte[]> map = client.map("m", Codec.INT, Codec.BYTES).replicas(1).open();
+                range(0, 3).forEach(key -> map.set(key, new byte[4 << 20]));
+                assertThatThrownBy(() -> map.set(3, new byte[16 << 20])).isInstanceOf(CapacityException.class).hasMessageContaining("-Xmx");
+                assertThat(map.size()).isEqualTo(3);
+            }
+        }
     }
 
     private static void checkAfterRestart(SmallNodes nodes, Plan plan, List<Integer> added, List<Long> sizes) throws Exception {

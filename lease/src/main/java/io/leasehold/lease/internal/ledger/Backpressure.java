@@ -6,6 +6,7 @@ import io.leasehold.lease.CapacityException;
 /// clients take no further one, so the words decide.
 public final class Backpressure {
     private static final String WORDS = "that the node has left for calls";
+    private static final String TOO_LONG_WORDS = "for calls; start it with more --memory or -Xmx";
 
     private Backpressure() {
     }
@@ -16,5 +17,15 @@ public final class Backpressure {
 
     public static boolean isCauseOf(CapacityException refusal) {
         return String.valueOf(refusal.getMessage()).contains(WORDS);
+    }
+
+    public static String describeTooLong(int payloadBytes, long heapBytes, long limitBytes) {
+        return "a payload of " + payloadBytes + " bytes takes " + heapBytes + " bytes of the node's Java heap, which has " + limitBytes
+                + " " + TOO_LONG_WORDS;
+    }
+
+    /// Whether the call would not fit even if all others had ended.
+    public static boolean isTooLong(CapacityException refusal) {
+        return String.valueOf(refusal.getMessage()).contains(TOO_LONG_WORDS);
     }
 }

@@ -8,6 +8,9 @@ import java.util.function.LongConsumer;
 /// One principal's part of a [Ledger]. Thread-safe.
 @SuppressWarnings("EnumOrdinal") // Every call reads the counters, so they are in an array.
 public final class Payer {
+    /// A lone call overdraws the room by this part of the heap at most, which is half of what [floods][Budget#isFlooded()] the node.
+    private static final int LITTLE_PART = 32;
+
     private final Ledger ledger;
     private final String principal;
     private final AtomicLongArray bytesByKind = new AtomicLongArray(Kind.values().length);
@@ -48,9 +51,13 @@ public final class Payer {
     }
 
     /// Whether a call may take so much more. A principal gets no more than it leaves, so that its burst stalls no other.
+    ///
+    /// A lone call may take all the room. It counts as lone beside the little that its principal has in short calls and in the buffers of
+    /// streams, since a busy principal is never without that.
     public boolean mayBuffer(long bytes) {
         long ownBytes = bufferedBytes();
-        return (ownBytes == 0 ? bytes : ownBytes + 2 * bytes) <= budget().transientRoom();
+        boolean isLone = ownBytes <= Math.min(bytes / 2, budget().heapBytes() / LITTLE_PART);
+        return (isLone ? bytes - ownBytes : ownBytes + 2 * bytes) <= budget().transientRoom();
     }
 
     /// What it has in calls and snapshots.

@@ -44,8 +44,7 @@ final class BufferQuota {
         Budget budget = payer.budget();
         long bytes = CALL_BYTES + copies * budget.arrayBytes(payloadBytes);
         if (payloadBytes > SHORT_BYTES_MAX && bytes > budget.transientLimit()) {
-            throw new RefusedException(Reason.OUT_OF_MEMORY, "a payload of " + payloadBytes + " bytes takes " + bytes + " bytes of the"
-                    + " node's Java heap, which has " + budget.transientLimit() + " for calls; start it with more --memory or -Xmx");
+            throw new RefusedException(Reason.OUT_OF_MEMORY, Backpressure.describeTooLong(payloadBytes, bytes, budget.transientLimit()));
         }
         if (payloadBytes > SHORT_BYTES_MAX ? !payer.mayBuffer(bytes) : budget.isFlooded()) {
             if (bytes > budget.transientRoom()) {

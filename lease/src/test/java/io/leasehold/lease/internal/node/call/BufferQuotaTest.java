@@ -48,6 +48,20 @@ final class BufferQuotaTest {
                 .hasMessageContaining("-Xmx").hasMessageNotContaining("try again");
     }
 
+    /// A stream's buffer grows with each refused attempt, so a request that waited for it to shrink would wait for ever.
+    @Test
+    void aRequestThatFitsAloneDoesNotWaitForTheShortCallsAndBuffersOfItsPrincipal() throws RefusedException {
+        BufferQuota quota = new BufferQuota(ledger.payer(""));
+        BufferQuota.Reservation _ = quota.reserveRequest(PAYLOAD, 1, 1);
+        int longest = Math.toIntExact(budget.transientLimit() - (1 << 20) - 512);
+        for (int payload : new int[] {longest / 2, longest}) {
+            BufferQuota.Reservation reserved = quota.reserveRequest(payload, 1, 2);
+            assertThat(budget.isFlooded()).isFalse();
+            assertThatThrownBy(() -> quota.reserveRequest(payload, 1, 3)).hasMessageContaining("try again");
+            quota.release(reserved);
+        }
+    }
+
     @Test
     void aFloodOfShortCallsHasABound() throws RefusedException {
         BufferQuota quota = new BufferQuota(ledger.payer(""));

@@ -141,6 +141,9 @@ final class LeaderSearch {
             Duration timeout = Duration.ofNanos(Math.clamp(end.remainingNanos(), 1, limitNanos));
             return isChange ? peers.callLeader(node, group, request, timeout, end) : peers.call(node, request, timeout);
         } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            if (e.getCause() instanceof CapacityException refusal && Backpressure.isTooLong(refusal)) {
+                throw refusal;
+            }
             isInDoubt |= isChange && e.effect() == LeaseException.Effect.UNKNOWN;
             attemptNanos += deadline.elapsedNanos() - startNanos >= limitNanos ? limitNanos / 2 : 0;
             throw e;
