@@ -297,6 +297,7 @@ final class RemoteLockTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // The long tier takes more locks than a node has names.
     void anUnusedLockTakesNothing_andItsTokensGrowWhateverTheClocksSay(boolean isCluster) {
         MemoryNode node = own(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + node.address().port() + (isCluster ? "," + start(NODE.withNode(1)) : ""));
