@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// The busy threads of a session get queue pairs of their own, and lose no guarantee by that.
 @Timeout(180)
-class SidePairsTest {
+class SidePairsTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int THREADS = 4;
     private static final int SESSIONS = 8;

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Priority queues and graphs beside models of them, and replicated arenas.
 @Timeout(180)
-final class LibraryObjectsTest {
+final class LibraryObjectsTest implements RunSeed.Reported {
     private static final int WORDS = 1 << 16;
     private static Leasehold client;
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Three node processes apply in parallel while they are killed. The test reads their Raft log from the disk, and applies it serially.
 @Tag("long")
 @Timeout(300)
-final class ObjectCrashTest {
+final class ObjectCrashTest implements RunSeed.Reported {
     private static final Ledger LEDGER = new Ledger();
     private static final Codec<Step> STEPS = LEDGER.operations();
     private static final int GROUP = 1;

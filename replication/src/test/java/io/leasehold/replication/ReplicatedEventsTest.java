@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
-final class ReplicatedEventsTest {
+final class ReplicatedEventsTest implements RunSeed.Reported {
     private static final int GROUP = 1;
 
     private static MapBuilder<Integer, Integer> map(Leasehold client) {

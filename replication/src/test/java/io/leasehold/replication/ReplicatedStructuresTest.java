@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// What replicated structures do while all their nodes run.
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class ReplicatedStructuresTest {
+final class ReplicatedStructuresTest implements RunSeed.Reported {
     private static final String READER = "reader";
     private static final AccessPolicy POLICY = (principal, target, rights) -> !principal.equals(READER)
             || (rights.equals(Set.of(AccessRight.READ)) && !target.name().equals("secret"));

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// What Guava's small maps do not reach: pages, limits, other keys and concurrent callers.
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class RemoteSortedMapTest {
+final class RemoteSortedMapTest implements RunSeed.Reported {
     private Leasehold client;
 
     @BeforeAll

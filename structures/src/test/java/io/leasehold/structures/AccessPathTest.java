@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Operations that the node runs for a client, alone and beside one-sided ones.
 @Timeout(120)
-final class AccessPathTest {
+final class AccessPathTest implements RunSeed.Reported {
     private static final int THREADS = 6;
     private static final int EACH = Tier.of(300, 3_000);
     private static final Duration LONG = Duration.ofSeconds(60);

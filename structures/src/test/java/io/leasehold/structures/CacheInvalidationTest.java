@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Once a change of a key has returned, no reader gets an older value.
 @Timeout(600)
-final class CacheInvalidationTest {
+final class CacheInvalidationTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int KEYS = 48;
 

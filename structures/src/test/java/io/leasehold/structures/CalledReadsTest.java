@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// The queries of a hot map run without the engine's locks, and still see each entry as it was at some moment of the call.
 @Timeout(180)
-public final class CalledReadsTest {
+public final class CalledReadsTest implements RunSeed.Reported {
     private static final int KEYS = 4;
     private static final int READERS = 3;
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 
 /// The codecs of records, lists, sets and maps. Their names and bytes are a stored format; each line of the file has those of one sample.
 @SuppressWarnings({"SameNameButDifferent", "NullOptional"}) // Versions of a type share its name, and any component may be null.
-final class DerivedCodecsTest {
+final class DerivedCodecsTest implements RunSeed.Reported {
     private static final ZoneId PARIS = ZoneId.of("Europe/Paris");
     private static final ZoneOffset PLUS_ONE = ZoneOffset.ofHours(1);
     private static final LocalDateTime LOCAL = LocalDateTime.of(1970, 1, 2, 0, 0, 0, 5);

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Two releases of an application share values through [Codec#ofEvolvingRecord].
 @SuppressWarnings({"SameNameButDifferent", "NullOptional", "ArrayRecordComponent"}) // Releases share names, and any component is allowed.
-final class EvolvingRecordsTest {
+final class EvolvingRecordsTest implements RunSeed.Reported {
     private static final Codec<Old.Order> OLD = Codec.ofEvolvingRecord(Old.Order.class);
     private static final Codec<New.Order> NEW = Codec.ofEvolvingRecord(New.Order.class);
     private static final String ITEM = "4a33eacd b2ef";

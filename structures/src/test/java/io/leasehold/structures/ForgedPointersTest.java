@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// The other allocation is the most tempting one: a well-formed copy of the structure with secret values. Each forgery leads one kind of
 /// pointer into it, and random calls follow.
 @Timeout(120)
-public final class ForgedPointersTest {
+public final class ForgedPointersTest implements RunSeed.Reported {
     private static final int COPIED_BYTES = 256 << 10;
     private static final int KEYS = 6;
     private static final String SECRET = "secret";

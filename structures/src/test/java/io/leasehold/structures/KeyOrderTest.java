@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class KeyOrderTest {
+final class KeyOrderTest implements RunSeed.Reported {
     private final Random random = new Random(RunSeed.value());
 
     private static <K extends Comparable<K>> void assertNatural(KeyOrder<K> order, List<K> edges, Supplier<K> more) {

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
-final class MapEventsTest {
+final class MapEventsTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     @AutoClose

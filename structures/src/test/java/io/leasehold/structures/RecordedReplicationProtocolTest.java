@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// The bytes of replication protocol 1, whose commands and answers are in data directories too. Each line of the file is one message.
-final class RecordedReplicationProtocolTest {
+final class RecordedReplicationProtocolTest implements RunSeed.Reported {
     private static final byte[] BYTES = {1, 2};
     private static final Spec SPEC = new Spec(Spec.Kind.QUEUE, "q", List.of("c"), 3, 4);
     private static final Layout.Member MEMBER = new Layout.Member(1, 2, "h:3", 4, true);

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(120)
-final class RemoteCacheTest {
+final class RemoteCacheTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     /// How far the nodes' clock is ahead.

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Two session factories stand for two processes. They share only the database and the node.
 @Timeout(300)
-class RegionFactoryTest {
+class RegionFactoryTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int ROWS = 300;
     private static final Function<Session, Long> FIND = RegionFactoryTest::find;

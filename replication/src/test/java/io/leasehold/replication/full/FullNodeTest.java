@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// stay within the size that it has announced.
 @EnabledOnOs(OS.LINUX)
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-final class FullNodeTest {
+final class FullNodeTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final String G1 = "-XX:+UseG1GC";
     private static final String SERIAL = "-XX:+UseSerialGC";

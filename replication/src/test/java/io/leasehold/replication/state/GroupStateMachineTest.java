@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What entries mean, without Raft.
 @Timeout(120)
-final class GroupStateMachineTest {
+final class GroupStateMachineTest implements RunSeed.Reported {
     private static final long ROOM = 1 << 30;
     private static final Duration PATIENCE = Duration.ofSeconds(25);
     private static final int COUNTER = 0;

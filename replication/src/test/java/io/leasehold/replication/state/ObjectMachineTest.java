@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What entries mean to objects, without Raft.
 @Timeout(120)
-final class ObjectMachineTest {
+final class ObjectMachineTest implements RunSeed.Reported {
     private static final Ledger LEDGER = new Ledger();
     private static final Codec<Step> STEPS = LEDGER.operations();
     private static final int OBJECT = 0;

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /// What the library's types promise to the nodes that run them.
-final class LibraryTypesTest {
+final class LibraryTypesTest implements RunSeed.Reported {
     private final Random random = new Random(RunSeed.value());
 
     private static <S> byte[] snapshot(ObjectType<S, ?, ?> type, S state, Runnable meanwhile) throws IOException {

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// The sorted map as nodes run it, and the recorded bytes of objects.
-final class SortedMapTypeTest {
+final class SortedMapTypeTest implements RunSeed.Reported {
     private static final SortedMapType TYPE = new SortedMapType();
     private static final byte[] ONE = {1};
 

@@ -10,7 +10,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-final class SpanPagesTest {
+final class SpanPagesTest implements RunSeed.Reported {
     /// Ranges lie in several pages, and some cross into the next.
     @Test
     void itAgreesWithASortedMap() {

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-final class BalanceTest {
+final class BalanceTest implements RunSeed.Reported {
     private static final long ROOMY = 1L << 40;
 
     private final Map<Integer, List<Integer>> nodes = new TreeMap<>();
