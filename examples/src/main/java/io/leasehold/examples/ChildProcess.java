@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A JVM that runs a main class of this program; it stops when [#stop] closes its standard input, see [Lifeline].
@@ -18,6 +19,8 @@ public final class ChildProcess implements AutoCloseable {
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(10);
     /// Exit codes above this one stand for a signal.
     private static final int SIGNALS = 128;
+    /// A node tells its operator how large it can grow, which no example comes near.
+    private static final Pattern NODE_SIZE = Pattern.compile("leasehold node \\d+ needs up to ");
 
     private final String name;
     private final Process process;
@@ -55,7 +58,7 @@ public final class ChildProcess implements AutoCloseable {
     private void readOutput() {
         try (BufferedReader output = process.inputReader()) {
             for (String line = output.readLine(); line != null; line = output.readLine()) {
-                if (!firstLine.offer(line)) {
+                if (!NODE_SIZE.matcher(line).lookingAt() && !firstLine.offer(line)) {
                     System.out.println(name + ": " + line);
                 }
             }
