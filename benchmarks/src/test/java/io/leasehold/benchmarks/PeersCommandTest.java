@@ -53,7 +53,7 @@ final class PeersCommandTest {
         try {
             // Redis with its keeper, which is two, a node, and three processes of clients.
             Await.until(PATIENCE, "seven processes, with Redis", () -> bench.descendants().count() >= 7
-                    && bench.descendants().anyMatch(process -> process.info().command().orElse("").contains("redis")));
+                    && bench.descendants().anyMatch(process -> process.info().command().orElse("").matches(".*(redis|valkey).*")));
             List<ProcessHandle> servers = bench.descendants().toList();
             if (isKilled) {
                 bench.destroyForcibly();
