@@ -85,6 +85,7 @@ final class LeaderSearch {
         Premise premise = binding == null ? Premise.NONE : binding.premise(since);
         long cluster = peers.cluster();
         byte[] request = new Request(cluster, group, body, premise).encode();
+        boolean asksFirst = request.length > UNASKED_BYTES_MAX;
         while (isGone.state() != Future.State.SUCCESS || !isGone.resultNow()) {
             if (cluster != peers.cluster() && !isInDoubt) {
                 // The session has found out its cluster, or has gone on to that cluster's replacement, before this client's first response.
@@ -93,7 +94,7 @@ final class LeaderSearch {
             }
             int hint = -1;
             try {
-                int leader = request.length > UNASKED_BYTES_MAX ? askForLeader() : node;
+                int leader = asksFirst ? askForLeader() : node;
                 Response response = leader == node ? call(request, changes) : new Response(0, new NodeAnswer.NotLeader(leader));
                 silent.remove(node);
                 switch (response.answer()) {
@@ -111,6 +112,11 @@ final class LeaderSearch {
                 silent.add(node);
                 obstacle = String.valueOf(e.getMessage());
             } catch (CapacityException e) {
+                if (Backpressure.isTooLong(e) && !asksFirst) {
+                    // Only the leader's refusal is final, since a follower may have a smaller heap.
+                    asksFirst = true;
+                    continue;
+                }
                 if (!Backpressure.isCauseOf(e) || deadline.isOver()) {
                     throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
                 }

@@ -3,8 +3,10 @@ package io.leasehold.structures.internal.client.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.ledger.Backpressure;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -39,6 +41,7 @@ final class LeaderSearchTest implements Pacing {
     private int leader = -1;
     private boolean isDestroyed;
     private List<Integer> down = List.of();
+    private List<Integer> smallHeaps = List.of();
     private long electedNanos;
     private boolean waits = true;
 
@@ -78,6 +81,10 @@ final class LeaderSearchTest implements Pacing {
                     isDestroyed ? List.of(catalogue) : List.of(catalogue, new NodeAnswer.Progress(GROUP, leader, 1, 0, 0, NODES)));
         }
         writtenTo.add(node);
+        if (smallHeaps.contains(node)) {
+            throw NodeUnavailableException.of("it refuses",
+                    CapacityException.of(Backpressure.describeTooLong(1 << 20, 4 << 20, 3 << 20)));
+        }
         if (nowNanos < electedNanos) {
             return new NodeAnswer.NotLeader(-1);
         }
@@ -117,6 +124,23 @@ final class LeaderSearchTest implements Pacing {
         leader = 2;
         assertThat(write(LONG_BYTES)).isEqualTo(new NodeAnswer.Value(0));
         assertThat(writtenTo).containsExactly(2);
+    }
+
+    @Test
+    void aWriteThatIsTooLongForAFollowerGoesOnToTheLeader() {
+        leader = 2;
+        smallHeaps = List.of(0);
+        assertThat(write(2_000_000)).isEqualTo(new NodeAnswer.Value(0));
+        assertThat(writtenTo).containsExactly(0, 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aWriteThatIsTooLongForTheLeaderIsRefusedBeforeItsTimeout(int leading) {
+        leader = leading;
+        smallHeaps = NODES;
+        assertThatThrownBy(() -> write(2_000_000)).isInstanceOf(CapacityException.class);
+        assertThat(writtenTo).containsExactly(0, leading);
     }
 
     @Test
