@@ -3,7 +3,7 @@ package io.leasehold.trials.replicated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.leasehold.testsupport.Tier;
+import io.leasehold.testkit.RunSeed;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -18,15 +18,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Short runs of `bin/leasehold torture --replicas 3`. `-Dleasehold.seed=s` chooses the order of the strikes.
 @EnabledOnOs({OS.LINUX, OS.MAC})
 @Timeout(900)
-final class ReplicatedTortureTest {
+final class ReplicatedTortureTest implements RunSeed.Reported {
     /// A run ends at the first failure, which is usually in the first round.
     private static final int MUTANT_ROUNDS_MAX = 12;
-    /// What the checks say of lost writes, or a node of a log that has gone back. A hang or a fault of the trial does not count.
-    private static final String LOSS = "refuses to start|the counter is|the queue (gave|has)|the lock has (given|two)|not linearizable";
+    /// What the checks say of lost writes, or a node or an arena of a log that has gone back. A hang or a fault of the trial does
+    /// not count.
+    private static final String LOSS = "refuses to start|the counter is|the queue (gave|has)|the lock has (given|two)|not linearizable"
+            + "|which has lost its changes";
 
     private static Report run(int rounds, Mutant mutant, Set<Strike> strikes) throws Exception {
-        long seed = Long.getLong("leasehold.seed", Tier.QUICK_SEED);
-        return ReplicatedTorture.run(new ReplicatedTorture.Plan(3, rounds, 4, seed, mutant, strikes), System.err::println);
+        return ReplicatedTorture.run(new ReplicatedTorture.Plan(3, rounds, 4, RunSeed.value(), mutant, strikes), System.err::println);
     }
 
     private static Report outlive(Set<Strike> strikes) throws Exception {
@@ -43,8 +44,10 @@ final class ReplicatedTortureTest {
         assertThat(report.segments).isNotEmpty();
     }
 
+    /// On two cores a round takes over half a minute beside the other trials. The rounds notice a hang by themselves.
     @Test
     @Tag("long")
+    @Timeout(2400)
     void aClusterOutlivesEachKindOfStrike() throws Exception {
         assertThat(outlive(Strike.named(List.of())).snapshots).isNotEmpty();
     }
