@@ -170,6 +170,7 @@ final class ReplicatedStructuresTest implements RunSeed.Reported {
     }
 
     @Test
+    @Timeout(300)
     void updatesOfManyThreadsAndClientsAllCount() throws Exception {
         int each = Tier.of(20, 300);
         List<Leasehold> clients = List.of(client, cluster.connect());

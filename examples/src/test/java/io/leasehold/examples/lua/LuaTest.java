@@ -120,6 +120,7 @@ final class LuaTest {
 
     @Test
     @Tag("long")
+    @Timeout(360)
     void aReplicatedHeapOutlivesItsLeader() throws Exception {
         String script = script("local t = {} for i = 1, 6000 do t[i] = ('x'):rep(900) .. i end os.execute('echo') io.read() local sum = 0"
                 + " for i = 1, #t do t[i] = t[i]:reverse() sum = sum * 31 + t[i // 2 + 1]:byte() end print(sum, #table.concat(t))");
