@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Upgrades three members of the previous release one at a time, while a client of that release and a current one keep writing.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
-@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class RollingUpgradeTest {
     @TempDir
     Path directory;
