@@ -272,7 +272,7 @@ public final class Groups implements AutoCloseable {
         // Ratis closes a replica that times out before it is a member, and does not store the first members before the first election.
         // One with a log also shows no members for a moment at each piece of a snapshot, and must not be restarted under that.
         if (known == null || !known.division().getInfo().isAlive()
-                || (!founders.isEmpty() && members(known).isEmpty() && known.division().getRaftLog().getNextIndex() == 0)) {
+                || (!founders.isEmpty() && members(known).isEmpty() && known.nextIndex() == 0)) {
             try {
                 if (known != null) {
                     stop(group);
@@ -373,7 +373,7 @@ public final class Groups implements AutoCloseable {
             hopelessRounds.remove(group);
             return;
         }
-        Set<RaftPeerId> promising = one.division().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        Set<RaftPeerId> promising = RunningReplica.followers(one.division().getInfo()).stream()
                 .map(follower -> RaftPeerId.valueOf(follower.getId().getId()))
                 .filter(id -> Names.peers(wanted).stream().anyMatch(peer -> peer.getId().equals(id))).collect(Collectors.toSet());
         if (promising.containsAll(Sets.difference(admitting.getOrDefault(group, Set.of()), members(one)))) {
@@ -390,9 +390,9 @@ public final class Groups implements AutoCloseable {
         if (one == null || !one.proposer().isLeader() || !isIdle(group)) {
             return;
         }
-        long last = one.division().getRaftLog().getNextIndex();
+        long last = one.nextIndex();
         Map<Integer, RaftPeerId> upToDate = new HashMap<>();
-        one.division().getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().forEach(follower -> {
+        RunningReplica.followers(one.division().getInfo()).forEach(follower -> {
             RaftPeerId id = RaftPeerId.valueOf(follower.getId().getId());
             boolean hasAll = one.division().getCommitInfos().stream()
                     .anyMatch(commit -> commit.getServer().getId().equals(id.toByteString())

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
@@ -41,6 +43,32 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
         return nodes;
     }
 
+    /// The followers of a replica; none unless it leads. Ratis throws if the leader is deposed during the call. Its lock would prevent
+    /// that, but is held while the disk syncs.
+    static List<ServerRpcProto> followers(DivisionInfo role) {
+        long term = role.getCurrentTerm();
+        try {
+            return role.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+        } catch (IllegalStateException e) {
+            if (role.getCurrentTerm() == term) {
+                throw e;
+            }
+            return List.of();
+        }
+    }
+
+    /// The index after the log's last entry. Ratis may close a replica at any time, and its log then tells only what it has flushed.
+    long nextIndex() {
+        try {
+            return division.getRaftLog().getNextIndex();
+        } catch (IllegalStateException e) {
+            if (division.getInfo().isAlive()) {
+                throw e;
+            }
+            return division.getRaftLog().getFlushIndex() + 1;
+        }
+    }
+
     long storedBytes() {
         return replica().contents() instanceof Structures structures ? structures.storedBytes() : 0;
     }
@@ -57,8 +85,8 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
     ///
     /// @param soonMicros how far to look ahead
     boolean hasWork(long soonMicros) {
-        return division.getInfo().getLeaderId() == null
-                || division.getInfo().getLastAppliedIndex() < division.getRaftLog().getNextIndex() - 1
+        return !division.getInfo().isAlive() || division.getInfo().getLeaderId() == null
+                || division.getInfo().getLastAppliedIndex() < nextIndex() - 1
                 || proposer.isDueWithin(soonMicros)
                 || (replica().contents() instanceof CatalogueState catalogue && catalogue.locks().rows().findAny().isPresent());
     }

@@ -1,0 +1,67 @@
+package io.leasehold.replication.raft;
+
+import static io.leasehold.replication.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import com.google.common.reflect.Reflection;
+import io.leasehold.lease.DurableNode;
+import io.leasehold.replication.TestCluster;
+import io.leasehold.structures.Codec;
+import io.leasehold.testkit.Await;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.server.DivisionInfo;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Ratis deposes and closes replicas on its own threads, and its getters throw if they meet that. The node must not stop for it.
+@Timeout(180)
+final class ReplicaRacesTest {
+    private static final int GROUP = 1;
+
+    @Test
+    void aReplicaThatRatisHasClosedStartsAgain_withItsData(@TempDir Path root) throws Exception {
+        try (TestCluster cluster = new TestCluster(root, 2)) {
+            var client = cluster.connect();
+            var map = client.map("map", Codec.INT, Codec.INT).timeout(LONG).replicasOn(0, 1).open();
+            map.put(1, 1);
+            TestCluster.awaitInSync(client, GROUP, 0, 1);
+            DurableNode follower = cluster.node(1 - TestCluster.leader(client, GROUP));
+            Groups groups = (Groups) Wakeup.field(follower.getClass(), "groups").get(follower);
+            RunningReplica closed = (RunningReplica) ((Map<?, ?>) Wakeup.field(Groups.class, "running").get(groups)).get(GROUP);
+
+            closed.division().close();
+
+            assertThat(closed.hasWork(0)).as("a round that has not seen it close yet").isTrue();
+            assertThat(closed.nextIndex()).isPositive();
+            Await.until(LONG, "the node replaces the replica", () -> !closed.proposer().equals(groups.proposer(GROUP)));
+            assertThat(map.put(1, 2)).as("a write needs both replicas").isOne();
+            assertThat(follower.whenEnded()).isNotDone();
+        }
+    }
+
+    @Test
+    void aLeaderThatIsDeposedWhileItListsItsFollowersHasNone() {
+        assertThat(RunningReplica.followers(failingInTerm(2))).isEmpty();
+    }
+
+    @Test
+    void aFailureWithinOneTermIsNotHidden() {
+        assertThatIllegalStateException().isThrownBy(() -> RunningReplica.followers(failingInTerm(1)));
+    }
+
+    /// A leader of term 1. Ratis has no hook between its reading of the role and its check of the term.
+    private static DivisionInfo failingInTerm(long later) {
+        AtomicLong term = new AtomicLong(1);
+        return Reflection.newProxy(DivisionInfo.class, (_, method, _) -> {
+            if (method.getName().equals("getCurrentTerm")) {
+                return term.get();
+            }
+            term.set(later);
+            throw new IllegalStateException("an assertion of Ratis");
+        });
+    }
+}
