@@ -12,12 +12,13 @@ begin_summary() {
   touch "$summary_stamp"
 }
 
-# step TITLE COMMAND...: runs the command, notes how it ended, and returns its exit code.
+# step TITLE COMMAND...: runs the command, prints and notes how it ended, and returns its exit code.
 step() {
   local started=$SECONDS code=0 outcome=passed
   "${@:2}" || code=$?
   if ((code != 0)); then outcome=FAILED; fi
   summary_steps+=("$(printf '%-8s %s (%s s)' "$outcome" "$1" $((SECONDS - started)))")
+  printf 'bin/test: %s\n' "${summary_steps[${#summary_steps[@]} - 1]}"
   return "$code"
 }
 
