@@ -83,7 +83,7 @@ final class MakingWayTest {
         IntStream.range(0, 10_000).forEach(key -> orders.set(key, PAGE));
         assertThat(orders).hasSize(10_000);
         RemoteCache<Integer, byte[]> images = client.cache("images", Codec.INT, Codec.BYTES).open();
-        assertThat(images.asMap().values()).isNotEmpty().hasSize((int) images.stats().size()).allMatch(page -> page.length == PAGE.length);
+        assertThat(CacheContents.countedValues(images)).isNotEmpty().allMatch(page -> page.length == PAGE.length);
     }
 
     @Test
