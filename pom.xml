@@ -13,14 +13,14 @@
   <!-- Dependencies point down only: see the table of modules in the architecture. -->
   <modules>
     <module>bom</module>
-    <module>test-support</module>
+    <module>verification/test-support</module>
     <module>rdma-core</module>
     <module>testkit</module>
     <module>lease</module>
     <module>structures</module>
     <module>replication</module>
     <module>integrations/support</module>
-    <module>jcache</module>
+    <module>integrations/jcache</module>
     <module>integrations/hibernate</module>
     <module>integrations/spring-boot-starter</module>
     <module>verification/simulation</module>

@@ -26,7 +26,7 @@ start_lint() {
   (
     cd "$lint_module"
     "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -proc:none -d "$lint_work" \
-      -cp "src/test/java:$root/test-support/src/main/java:$own" src/test/java/io/leasehold/checks/Lint.java
+      -cp "src/test/java:$root/verification/test-support/src/main/java:$own" src/test/java/io/leasehold/checks/Lint.java
     exec nice -n 19 "$JAVA_HOME/bin/java" "@$root/.mvn/jvm.config" @javac-internals.args -Xms2g -Xmx3g -XX:+UnlockDiagnosticVMOptions \
       -XX:-BytecodeVerificationRemote -cp "$lint_work:$own" io.leasehold.checks.Lint "$all" "$lint_work/sources"
   ) >"$lint_work/log" 2>&1 &

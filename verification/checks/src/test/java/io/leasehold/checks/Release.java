@@ -24,9 +24,9 @@ enum Release {
     V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef"),
     V0_3_0("f959bddff2e4f7c515cbc7baf72df5b467b47f41");
 
-    /// The modules of the BOM, and `test-support`, which `testkit` needs. Older releases lack some of them.
+    /// The modules of the BOM, and `test-support`, which `testkit` needs. Each tree has only some of these folders.
     private static final List<String> MODULES = List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication",
-            "integrations/support", "jcache", "tools");
+            "integrations/support", "jcache", "tools", "verification/test-support", "integrations/jcache");
 
     private final String commit;
 

@@ -7,6 +7,7 @@
     <groupId>io.leasehold</groupId>
     <artifactId>leasehold-parent</artifactId>
     <version>0.4.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>leasehold-jcache</artifactId>
