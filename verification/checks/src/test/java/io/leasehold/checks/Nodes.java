@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// Nodes of chosen versions, each in a process of its own.
 final class Nodes implements AutoCloseable {
     enum Version {
-        V0_1_0, V0_2_0, V0_3_0, CURRENT;
+        V0_1_0, V0_2_0, V0_3_0, V0_4_0, CURRENT;
 
         static Version of(Release release) {
             return valueOf(release.name());
