@@ -18,6 +18,7 @@
     <module>testkit</module>
     <module>lease</module>
     <module>structures</module>
+    <module>verification/rig</module>
     <module>replication</module>
     <module>integrations/support</module>
     <module>integrations/jcache</module>
@@ -83,6 +84,7 @@
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-hibernate</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-rig</artifactId><version>${project.version}</version></dependency>
 
       <!-- Unit tests; the BOM also holds the JUnit Platform that jqwik runs on at one version. -->
       <dependency>

@@ -64,6 +64,11 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- Clusters and child processes. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-rig</artifactId>
+    </dependency>
     <!-- Starts child JVMs and memcached. -->
     <dependency>
       <groupId>io.leasehold</groupId>

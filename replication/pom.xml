@@ -113,6 +113,12 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+        <!-- Clusters and child processes. -->
+        <dependency>
+          <groupId>io.leasehold</groupId>
+          <artifactId>leasehold-rig</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>

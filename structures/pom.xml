@@ -95,6 +95,22 @@
         <!-- Replicated structures pass the suites of this module's tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions><execution><goals><goal>test-jar</goal></goals></execution></executions>
+        <configuration><excludes><exclude>io/leasehold/rig/**</exclude></excludes></configuration>
+      </plugin>
+      <plugin>
+        <!-- The rig depends on this module, and Maven allows no cycle, so the tests here compile its sources with their own. -->
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/test/java</root>
+                <root>${project.basedir}/../verification/rig/src/main/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -142,4 +142,20 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The launcher and bin/package compile no tests, and so build no rig. -->
+      <id>rig</id>
+      <activation><property><name>maven.test.skip</name><value>!true</value></property></activation>
+      <dependencies>
+        <!-- Clusters and child processes. -->
+        <dependency>
+          <groupId>io.leasehold</groupId>
+          <artifactId>leasehold-rig</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -7,10 +7,10 @@
 choose_module() {
   build_module=$1
   case $1 in
-    verification/attack) build_modules=(verification/test-support rdma-core testkit lease structures replication tools examples "$1") ;;
-    verification/trials) build_modules=(verification/test-support rdma-core testkit lease structures replication "$1") ;;
+    verification/attack) build_modules=(verification/{test-support,rig} rdma-core testkit lease structures replication tools examples "$1") ;;
+    verification/trials) build_modules=(verification/{test-support,rig} rdma-core testkit lease structures replication "$1") ;;
     verification/*) build_modules=(verification/test-support rdma-core testkit lease structures "$1") ;;
-    benchmarks) build_modules=(verification/test-support rdma-core lease structures replication examples "$1") ;;
+    benchmarks) build_modules=(verification/{test-support,rig} rdma-core lease structures replication examples "$1") ;;
     *) build_modules=(rdma-core lease structures replication "$1") ;;
   esac
   class_path_file=$root/$build_module/target/classpath

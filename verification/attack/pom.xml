@@ -20,6 +20,11 @@
   </properties>
 
   <dependencies>
+    <!-- Clusters and child processes. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-rig</artifactId>
+    </dependency>
     <!-- What is attacked, down to unexported packages: so this module has no descriptor. -->
     <dependency>
       <groupId>io.leasehold</groupId>

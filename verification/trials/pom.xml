@@ -21,6 +21,11 @@
   </properties>
 
   <dependencies>
+    <!-- Clusters and child processes. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-rig</artifactId>
+    </dependency>
     <!-- What is tried. -->
     <dependency>
       <groupId>io.leasehold</groupId>

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteAtomicLong;
@@ -18,7 +20,6 @@ import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,7 +34,7 @@ final class ClusterIdentityTest {
 
     @Test
     void anyMemberLeadsToTheSameNames_alsoWithoutNodeZero(@TempDir Path directory) {
-        try (TestCluster cluster = new TestCluster(directory, 3);
+        try (TestCluster cluster = TestCluster.durable(directory, 3).startAll();
                 Leasehold first = Leasehold.connect(cluster.addresses().getFirst());
                 Leasehold last = Leasehold.connect(cluster.addresses().getLast());
                 Leasehold two = Leasehold.connect(cluster.addresses().get(2) + "," + cluster.addresses().get(1))) {
@@ -55,8 +56,8 @@ final class ClusterIdentityTest {
 
     @Test
     void aClientFindsAMemberWhoseReturnItHasMissed_whenNoOtherIsLeft(@TempDir Path directory) throws IOException {
-        try (TestCluster cluster = new TestCluster(directory, 2);
-                Relay toOne = new Relay(cluster.options(1).device().port());
+        try (TestCluster cluster = TestCluster.durable(directory, 2).startAll();
+                Relay toOne = new Relay(cluster.node(1).port());
                 Leasehold client = Leasehold.connect(cluster.addresses().getFirst() + "," + toOne.address())) {
             Leasehold operator = cluster.connect();
             operator.counter("visits").timeout(LONG).replicasOn(1).open().set(7);
@@ -66,10 +67,10 @@ final class ClusterIdentityTest {
             Await.until(LONG, "the client hears that node 0 has left", () -> client.session().nodes().equals(List.of(1)));
 
             toOne.cut();
-            MoreFiles.deleteRecursively(cluster.directory(0), RecursiveDeleteOption.ALLOW_INSECURE);
+            MoreFiles.deleteRecursively(cluster.node(0).directory(), RecursiveDeleteOption.ALLOW_INSECURE);
             operator.members().add(0, cluster.addresses().getFirst());
             cluster.start(0);
-            TestCluster.awaitInSync(operator, 0, 0, 1);
+            Replicas.awaitInSync(operator, 0, 0, 1);
             operator.members().remove(1);
             assertThat(cluster.node(1).whenEnded()).succeedsWithin(LONG);
 
@@ -81,7 +82,7 @@ final class ClusterIdentityTest {
 
     @Test
     void aStrangerAtARemovedMembersAddressDoesNotWinAClient_whileTheOthersRestart(@TempDir Path directory) throws IOException {
-        try (TestCluster cluster = new TestCluster(directory, 2)) {
+        try (TestCluster cluster = TestCluster.durable(directory, 2).startAll()) {
             Leasehold client = cluster.connect();
             RemoteAtomicLong hasty = client.counter("visits").timeout(Duration.ofSeconds(5)).replicasOn(1).open();
             hasty.set(7);
@@ -90,8 +91,8 @@ final class ClusterIdentityTest {
             cluster.stop(0);
             Await.until(LONG, "the client hears that node 0 has left", () -> client.session().nodes().equals(List.of(1)));
             long id = client.session().roster().cluster();
-            MoreFiles.deleteRecursively(cluster.directory(0), RecursiveDeleteOption.ALLOW_INSECURE);
-            cluster.start(0, cluster.addresses().subList(0, 1), InstantSource.system());
+            MoreFiles.deleteRecursively(cluster.node(0).directory(), RecursiveDeleteOption.ALLOW_INSECURE);
+            cluster.node(0).start(cluster.addresses().subList(0, 1));
             try (Leasehold stranger = Leasehold.connect(cluster.addresses().getFirst())) {
                 stranger.counter("visits").timeout(LONG).replicas(1).open().set(100);
             }

@@ -7,9 +7,10 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseConflictException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
@@ -113,7 +114,7 @@ final class ExportTest {
 
     @Test
     void aGroupIsCopiedAsOfOneMoment_whileAllInItChanges() throws IOException {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             var map = filledMap(client, 1);
             var queue = client.queue("queue", Codec.UTF_8).replicas(1).open();
@@ -157,7 +158,7 @@ final class ExportTest {
                 return !principal.equals("guest");
             }
         };
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(policy))) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).options(usual -> usual.withPolicy(policy)).startAll()) {
             filledMap(cluster.connect(), 1);
             Leasehold guest = cluster.connect(SessionOptions.defaults().withPrincipal("guest"));
             List<Structure> known = Backups.of(cluster.connect(), TestCluster.LONG).find(List.of("map"));
@@ -174,7 +175,7 @@ final class ExportTest {
 
     @Test
     void anObjectThatIsBeingRestoredHasItsCallersTryAgain() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             client.graph("model", Codec.INT).replicas(1).open();
             BackupClient backups = Backups.of(client, TestCluster.LONG);
@@ -190,7 +191,7 @@ final class ExportTest {
     @Tag("long")
     @Test
     void anExportWhoseLeaderStopsBeginsAnewAtTheNext() throws IOException {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             var map = filledMap(client, 3);
             // The leader may change at any time, so all stop.
@@ -203,16 +204,16 @@ final class ExportTest {
 
     @Test
     void aSnapshotWaitsForAnExport_butNotForOneWhoseReaderIsGone() throws IOException {
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(128 << 20))) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(128 << 20).startAll()) {
             Leasehold client = cluster.connect();
             var map = filledMap(client, 1);
-            File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.directory(0), 1)).toFile();
-            ClusterClient raw = TestCluster.raw(client.session());
+            File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.node(0).directory(), 1)).toFile();
+            ClusterClient raw = Replicas.raw(client.session());
             Function<Request.Body, NodeAnswer> ask = body -> raw.ask(1, body, raw.begin("asking")).response().answer();
             int slot = Backups.of(client, TestCluster.LONG).find(List.of("map")).getFirst().places().getFirst().slot();
             assertThat(Stream.of(1, 1, 2).map(id -> ask.apply(new Request.Export(id, List.of(slot)))))
                     .containsExactly(new NodeAnswer.Value(1), new NodeAnswer.Value(1), new NodeAnswer.Value(0));
-            ClusterClient other = TestCluster.raw(cluster.connect(SessionOptions.defaults().withPrincipal("other")).session());
+            ClusterClient other = Replicas.raw(cluster.connect(SessionOptions.defaults().withPrincipal("other")).session());
             assertThat(other.ask(1, new Request.Page(1, 0), other.begin("asking")).response().answer())
                     .isInstanceOf(NodeAnswer.Missing.class);
             IntStream.range(0, 5).forEach(round -> map.putAll(entries(FILLING + round)));

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -15,6 +15,8 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -54,7 +56,7 @@ final class FailoverTest {
 
     @BeforeEach
     void start(@TempDir Path root) {
-        cluster = new TestCluster(root, 3);
+        cluster = TestCluster.durable(root, 3).startAll();
         client = cluster.connect();
         map = client.map("map", Codec.INT, Codec.BYTES).timeout(LONG).replicas(3).open();
     }
@@ -78,7 +80,7 @@ final class FailoverTest {
     }
 
     private long logBytes(int node) {
-        try (Stream<Path> files = Files.walk(cluster.directory(node))) {
+        try (Stream<Path> files = Files.walk(cluster.node(node).directory())) {
             return files.mapToLong(file -> file.toFile().length()).sum();
         } catch (IOException | UncheckedIOException _) {
             // A file was deleted under the walk.
@@ -94,7 +96,7 @@ final class FailoverTest {
         List<Integer> met = new ArrayList<>();
         for (int turn = 0; turn < 3; turn++) {
             CompletableFuture<Integer> blocked = queue.async().take();
-            int leader = TestCluster.leader(client, GROUP);
+            int leader = Replicas.leader(client, GROUP);
             cluster.stop(leader);
             Iterators.addAll(met, Iterators.limit(keys, 1000));
             map.put(0, new byte[turn]);
@@ -109,7 +111,7 @@ final class FailoverTest {
 
     @Test
     void idleMembersNeedNeitherSessionsWithEachOtherNorMessagesOfRatis() {
-        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+        Replicas.awaitInSync(client, GROUP, 0, 1, 2);
         client.close();
         AtomicLong lastNanos = new AtomicLong(System.nanoTime());
         List<String> messages = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
@@ -131,13 +133,13 @@ final class FailoverTest {
         }
 
         Await.until(LONG, "each has only the session of its applier",
-                () -> IntStream.range(0, 3).allMatch(node -> cluster.node(node).node().counts().sessions() == 1));
+                () -> IntStream.range(0, 3).allMatch(node -> cluster.node(node).embedded().counts().sessions() == 1));
     }
 
     @Test
     void aClientThatWasIdleThroughARestartListsTheMembersAtOnce() {
         Leasehold idle = cluster.connect();
-        TestCluster.awaitInSync(idle, GROUP, 0, 1, 2);
+        Replicas.awaitInSync(idle, GROUP, 0, 1, 2);
         cluster.restartAll();
         map.put(0, new byte[0]);
         assertThat(idle.members().list()).hasSize(3);
@@ -149,7 +151,7 @@ final class FailoverTest {
         var counter = client.counter("counter").timeout(Duration.ofSeconds(2)).replicasOn(0, 1, 2).open();
         var patient = client.counter("counter").timeout(LONG).open();
         patient.set(10);
-        int leader = TestCluster.leader(client, GROUP);
+        int leader = Replicas.leader(client, GROUP);
         List<Integer> followers = List.of((leader + 1) % 3, (leader + 2) % 3);
         followers.forEach(cluster::stop);
 
@@ -168,7 +170,7 @@ final class FailoverTest {
         outgrowTheLog();
         Await.until(LONG, "the log has shrunk", () -> logBytes(0) < 22 << 20);
         cluster.start(2);
-        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+        Replicas.awaitInSync(client, GROUP, 0, 1, 2);
 
         // Once the others are gone, only what node 2 has received is left.
         client.members().remove(0);
@@ -184,17 +186,17 @@ final class FailoverTest {
     @Test
     void aNodeWithAnEmptyDirectoryIsRefused_untilItReplacesItsFormerSelf() throws IOException {
         outgrowTheLog();
-        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+        Replicas.awaitInSync(client, GROUP, 0, 1, 2);
         cluster.stop(2);
-        MoreFiles.deleteRecursively(cluster.directory(2), RecursiveDeleteOption.ALLOW_INSECURE);
-        assertThat(cluster.start(2).whenEnded()).failsWithin(LONG).withThrowableThat().withMessageContaining("members remove 2");
+        MoreFiles.deleteRecursively(cluster.node(2).directory(), RecursiveDeleteOption.ALLOW_INSECURE);
+        assertThat(cluster.node(2).start().whenEnded()).failsWithin(LONG).withThrowableThat().withMessageContaining("members remove 2");
 
         client.members().remove(2);
         Await.until(LONG, "it has left", () -> client.members().list().size() == 2);
         cluster.start(2);
         client.members().add(2, cluster.addresses().get(2));
-        TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
-        TestCluster.awaitInSync(client, 0, 0, 1, 2);
+        Replicas.awaitInSync(client, GROUP, 0, 1, 2);
+        Replicas.awaitInSync(client, 0, 0, 1, 2);
         cluster.stop(0);
         map.put(0, map.get(0));
         assertOutgrown();
@@ -212,8 +214,8 @@ final class FailoverTest {
         client.members().remove(2);
         assertThat(cluster.node(2).whenEnded()).succeedsWithin(LONG);
         assertThat(counter.incrementAndGet()).isEqualTo(8);
-        TestCluster.awaitInSync(client, GROUP, 0, 1, 3);
-        TestCluster.awaitInSync(client, 2, 3);
+        Replicas.awaitInSync(client, GROUP, 0, 1, 3);
+        Replicas.awaitInSync(client, 2, 3);
     }
 
     @Tag("long")
@@ -222,12 +224,12 @@ final class FailoverTest {
         client.counter("lost").timeout(LONG).replicasOn(1, 2).open().set(1);
         cluster.stop(2);
         client.members().remove(2);
-        TestCluster.awaitInSync(client, GROUP, 0, 1);
+        Replicas.awaitInSync(client, GROUP, 0, 1);
         assertThat(client.members().list().getLast().state()).isEqualTo(Members.State.LEAVING);
 
         client.destroyCounter("lost");
-        TestCluster.awaitInSync(client, 0, 0, 1);
-        Await.until(LONG, "its files are gone", () -> !Files.exists(GroupFiles.of(cluster.directory(1), 2)));
+        Replicas.awaitInSync(client, 0, 0, 1);
+        Await.until(LONG, "its files are gone", () -> !Files.exists(GroupFiles.of(cluster.node(1).directory(), 2)));
         cluster.restartAll();
         assertThat(map).isEmpty();
     }
@@ -255,7 +257,7 @@ final class FailoverTest {
         var counter = client.counter("busy").timeout(LONG).replicasOn(0, 1, 2).open();
         client.members().add(3, cluster.reserve());
         cluster.start(3);
-        TestCluster.awaitInSync(client, 0, 0, 1, 2, 3);
+        Replicas.awaitInSync(client, 0, 0, 1, 2, 3);
         cluster.stop(3);
         AtomicBoolean isOver = new AtomicBoolean();
         CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
@@ -274,7 +276,7 @@ final class FailoverTest {
             isOver.set(true);
         }
         assertThat(writer).succeedsWithin(LONG);
-        TestCluster.awaitInSync(client, GROUP, 0, 1);
+        Replicas.awaitInSync(client, GROUP, 0, 1);
     }
 
     @Tag("long")
@@ -289,13 +291,13 @@ final class FailoverTest {
     @Tag("long")
     @Test
     void aDirectoryOfAnotherClusterIsRefused(@TempDir Path elsewhere) {
-        try (TestCluster other = new TestCluster(elsewhere, 3)) {
+        try (TestCluster other = TestCluster.durable(elsewhere, 3).startAll()) {
             other.connect().counter("any").replicas(3).open();
-            TestCluster.awaitInSync(other.connect(), GROUP, 0, 1, 2);
+            Replicas.awaitInSync(other.connect(), GROUP, 0, 1, 2);
             other.stop(2);
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
             cluster.stop(2);
-            assertThatThrownBy(() -> DurableNode.start(cluster.options(2), other.directory(2), cluster.addresses()))
+            assertThatThrownBy(() -> DurableNode.start(cluster.node(2).options(), other.node(2).directory(), cluster.addresses()))
                     .isInstanceOf(UncheckedIOException.class).hasMessageContaining("another cluster");
         }
     }

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -9,6 +9,8 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
@@ -60,7 +62,7 @@ final class GroupMovesTest {
 
     @Test
     void aClusterGrowsToFiveAndReplacesItsFounders_underLoad() {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             var map = client.map("map", Codec.INT, Codec.INT).timeout(LONG).replicas(3).partitions(15).open();
             AtomicInteger written = new AtomicInteger(3000);
@@ -98,14 +100,14 @@ final class GroupMovesTest {
     @Test
     @Tag("long")
     void aGroupReturnsToItsFounder_whichHasDeletedItAndRestarted() {
-        try (TestCluster cluster = new TestCluster(root, 2)) {
+        try (TestCluster cluster = TestCluster.durable(root, 2).startAll()) {
             Leasehold client = cluster.connect();
             var counter = client.counter("counter").timeout(LONG).replicas(1).open();
             GroupMoves moves = GroupMoves.of(client, LONG, lines::add);
             for (int turn = 1; turn <= 3; turn++) {
                 assertThat(counter.incrementAndGet()).isEqualTo(turn);
                 moves.move(1, List.of(turn % 2));
-                Path left = GroupFiles.of(cluster.directory(1 - turn % 2), 1);
+                Path left = GroupFiles.of(cluster.node(1 - turn % 2).directory(), 1);
                 Await.until(LONG, "the files are gone", () -> !Files.exists(left));
                 cluster.restartAll();
             }
@@ -119,15 +121,15 @@ final class GroupMovesTest {
     @Test
     @Tag("long")
     void chosenNodesOutlastARestartAndARebalance_andADeadOneIsDrained() {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             var counter = client.counter("wide").timeout(LONG).replicasOn(0, 1, 2).open();
             client.counter("narrow").timeout(LONG).replicasOn(0).open().set(1);
             counter.set(7);
             grow(cluster, client);
-            TestCluster.awaitInSync(client, 0, 0, 1, 2, 3);
+            Replicas.awaitInSync(client, 0, 0, 1, 2, 3);
             cluster.restartAll();
-            TestCluster.awaitInSync(client, 0, 0, 1, 2, 3);
+            Replicas.awaitInSync(client, 0, 0, 1, 2, 3);
             GroupMoves moves = GroupMoves.of(client, LONG, lines::add);
             moves.rebalance();
             assertThat(lines).contains("no group needs to move").noneMatch(line -> line.contains("left out"));
@@ -136,7 +138,7 @@ final class GroupMovesTest {
             assertThatIllegalStateException().isThrownBy(() -> moves.drain(0)).withMessageContaining("group 2 cannot leave node 0");
             client.destroyCounter("narrow");
             moves.drain(0);
-            TestCluster.awaitInSync(client, 1, 1, 2, 3);
+            Replicas.awaitInSync(client, 1, 1, 2, 3);
             assertThat(counter.get()).isEqualTo(7);
         }
     }
@@ -144,7 +146,7 @@ final class GroupMovesTest {
     @Test
     @Tag("long")
     void membersFindEachOtherAfterARestart_althoughTheirListsAreOutdated() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             var counter = client.counter("counter").timeout(LONG).replicas(1).open();
             counter.set(7);
@@ -153,8 +155,8 @@ final class GroupMovesTest {
             GroupMoves.of(client, LONG, lines::add).drain(0);
             IntStream.range(0, 3).forEach(cluster::stop);
             List<String> all = cluster.addresses();
-            try (DurableNode _ = DurableNode.start(cluster.options(1), cluster.directory(1), all.subList(0, 2));
-                    DurableNode _ = DurableNode.start(cluster.options(2), cluster.directory(2),
+            try (DurableNode _ = DurableNode.start(cluster.node(1).options(), cluster.node(1).directory(), all.subList(0, 2));
+                    DurableNode _ = DurableNode.start(cluster.node(2).options(), cluster.node(2).directory(),
                             List.of(all.get(0), "127.0.0.1:" + Ports.unused(), all.get(2)));
                     Leasehold later = Leasehold.connect(all.get(1))) {
                 assertThat(later.counter("counter").timeout(LONG).open().get()).isEqualTo(7);
@@ -165,7 +167,7 @@ final class GroupMovesTest {
     /// Number 2 comes before an added member in the order of the roles, although no member has ever had it.
     @Test
     void theMemberThatReplacesTheFounderTakesItsRoles() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             grow(cluster, client);
             Await.until(LONG, "it has joined", () -> client.members().list().getLast().state() == Members.State.ACTIVE);

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +10,8 @@ import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.MutableGraph;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.ArenaBuilder;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -162,12 +164,12 @@ final class LibraryObjectsTest implements RunSeed.Reported {
     @Test
     @Tag("long")
     void aFlushOutlivesTheLeader_itsOpener_andARestartOfAll(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold crashing = cluster.connect();
             RemoteArena first = RemoteArena.builder(crashing.session()).named("arena").residentBytes(128 << 10).timeout(LONG).replicas(3)
                     .open();
             fill(first, 3);
-            cluster.stop(TestCluster.leader(crashing, 1));
+            cluster.stop(Replicas.leader(crashing, 1));
             assertFilled(first, 3);
             fill(first, 5);
             first.flush();
@@ -179,7 +181,7 @@ final class LibraryObjectsTest implements RunSeed.Reported {
             try (RemoteArena arena = arena(next, "arena").open()) {
                 assertFilled(arena, 5);
                 assertThat(arena.stats().allocatedBytes()).isEqualTo(8L * WORDS);
-                assertThat(TestCluster.replicas(next, 1).get(TestCluster.leader(next, 1)).storedBytes()).isLessThan(1 << 20);
+                assertThat(Replicas.of(next.members().list(), 1).get(Replicas.leader(next, 1)).storedBytes()).isLessThan(1 << 20);
             }
         }
     }

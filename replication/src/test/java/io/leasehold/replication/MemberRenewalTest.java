@@ -11,6 +11,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Tls;
 import io.leasehold.replication.stream.OutgoingStreams;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.replicated.protocol.Request;
@@ -71,13 +72,14 @@ final class MemberRenewalTest {
         install(own, old, next);
         Tls tls = Tls.builder().certificate(former.certificate(), former.key()).trust(next.authority()).build();
         byte[] request = new Request(0, 0, new Request.Describe()).encode();
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(32 << 20), _ -> settings());
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(32 << 20)
+                .settings(usual -> usual.tls(settings().tls())).startAll();
                 OutgoingStreams streams =
                         new OutgoingStreams(1, null, DeviceOptions.soft(), tls, _ -> cluster.addresses(), System::nanoTime)) {
             assertThat(streams.call(0, request, TestCluster.LONG)).isNotEmpty();
 
             install(own, next);
-            assertThat(cluster.node(0).node().reload()).isTrue();
+            assertThat(cluster.node(0).embedded().reload()).isTrue();
 
             assertThatThrownBy(() -> streams.call(0, request, TestCluster.LONG)).isInstanceOf(OutcomeUnknownException.class);
         }
@@ -91,18 +93,19 @@ final class MemberRenewalTest {
         Certificates.Pair before = old.issue(AccessPolicy.NODE_PRINCIPAL);
         Certificates.Pair after = next.issue(AccessPolicy.NODE_PRINCIPAL);
         install(before, old, next);
-        try (TestCluster cluster = new TestCluster(root, 3, NodeOptions.ofMemory(64 << 20), _ -> settings());
-                Leasehold client = Leasehold.builder().nodes(String.join(",", cluster.addresses()))
+        try (TestCluster cluster = TestCluster.durable(root, 3)
+                .settings(usual -> usual.tls(settings().tls())).startAll();
+                Leasehold client = Leasehold.builder().nodes(cluster.list())
                         .tls(Tls.builder().trust(root.resolve("ca.pem")).token(TOKEN).build()).connect()) {
             var map = client.map("stock", Codec.LONG, Codec.LONG).replicas(3).timeout(TestCluster.LONG).open();
             map.put(1L, 1L);
             install(after, old, next);
-            assertThat(IntStream.range(0, 3)).allMatch(node -> cluster.node(node).node().reload());
+            assertThat(IntStream.range(0, 3)).allMatch(node -> cluster.node(node).embedded().reload());
             assertThat(map.put(1L, 2L)).isEqualTo(1);
 
             // This ends all streams between the members, which must dial again with the new certificate.
             install(after, next);
-            assertThat(IntStream.range(0, 3)).allMatch(node -> cluster.node(node).node().reload());
+            assertThat(IntStream.range(0, 3)).allMatch(node -> cluster.node(node).embedded().reload());
             assertThat(map.put(1L, 3L)).isEqualTo(2);
             cluster.stop(0);
             assertThat(map.put(1L, 4L)).isEqualTo(3);

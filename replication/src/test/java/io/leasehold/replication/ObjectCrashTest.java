@@ -1,15 +1,18 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeMain;
 import io.leasehold.replication.Ledger.Step;
 import io.leasehold.replication.Ledger.Verb;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.state.Entry;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.ObjectOperationException;
@@ -19,7 +22,6 @@ import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.testsupport.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -36,13 +38,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,52 +62,40 @@ final class ObjectCrashTest implements RunSeed.Reported {
 
     @TempDir
     Path root;
-    private final String members = NODES.stream().map(_ -> "127.0.0.1:" + Ports.unused()).collect(Collectors.joining(","));
-    private final Map<Integer, Process> processes = new HashMap<>();
+    private TestCluster cluster;
     private final NavigableMap<Long, LogEntryProto> log = new TreeMap<>();
     /// What the callers were told, by the ids of their steps.
     private final Map<Long, Object> told = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
     private final AtomicBoolean isOver = new AtomicBoolean();
 
-    private void start(List<Integer> nodes) throws IOException {
-        for (int node : nodes) {
-            processes.put(node, Jvm.of("io.leasehold.lease.NodeMain").shortLived().options("--sun-misc-unsafe-memory-access=allow",
-                    "-D" + ObjectHost.THREADS + "=4", "-D" + Ledger.REPORT_FILE + "=" + root.resolve("report-" + node))
-                    .arguments(List.of("--memory", "64m", "--data", root.resolve("node-" + node), "--node", node, "--members", members,
-                            "--until-stdin-closes")).start());
-        }
-        for (int node : nodes) {
-            assertThat(processes.get(node).inputReader().readLine()).startsWith("leasehold node");
-        }
-    }
-
-    private void kill(List<Integer> nodes) {
-        nodes.stream().map(processes::remove).map(Process::destroyForcibly).toList().forEach(process -> process.onExit().join());
+    @BeforeEach
+    void start() {
+        cluster = TestCluster.durable(root, 3).inProcesses(node -> Jvm.of(NodeMain.class).shortLived()
+                .options("-D" + ObjectHost.THREADS + "=4", "-D" + Ledger.REPORT_FILE + "=" + root.resolve("report-" + node))).startAll();
     }
 
     @AfterEach
     void stop() {
         isOver.set(true);
-        kill(List.copyOf(processes.keySet()));
+        cluster.close();
     }
 
     @Test
     void eachReplicaEqualsASerialApplyOfTheLog_afterKillsAndRestarts() throws IOException {
-        start(NODES);
-        try (Leasehold client = Leasehold.connect(members)) {
+        try (Leasehold client = cluster.connect()) {
             ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicasOn(0, 1, 2).open();
             var filler = client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicasOn(0, 1, 2).open();
             List<CompletableFuture<Void>> callers = IntStream.range(0, CALLERS).mapToObj(caller -> CompletableFuture
                     .runAsync(() -> call(ledger, new Random(RunSeed.value() + caller)), Thread::startVirtualThread)).toList();
             awaitProgress();
-            List<Integer> leader = List.of(TestCluster.leader(client, GROUP));
-            kill(leader);
+            int leader = Replicas.leader(client, GROUP);
+            cluster.kill(leader);
             awaitProgress();
-            start(leader);
+            cluster.start(leader);
             awaitProgress();
-            kill(NODES);
-            start(NODES);
+            cluster.killAll();
+            cluster.startAll();
             awaitProgress();
 
             // The snapshots are written under load, and the nodes then delete the log that they cover.
@@ -115,14 +105,14 @@ final class ObjectCrashTest implements RunSeed.Reported {
                 return NODES.stream().allMatch(node -> !files(node, "sm", "snapshot.*[0-9]").isEmpty());
             });
             readLogs();
-            kill(NODES);
-            start(NODES);
+            cluster.killAll();
+            cluster.startAll();
             awaitProgress();
             isOver.set(true);
             callers.forEach(CompletableFuture::join);
             long last = ids.incrementAndGet();
             told.put(last, ledger.apply(new Step(Verb.REPORT, 0, 0, last)));
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
             readLogs();
             assertSerial(last);
         }
@@ -145,7 +135,7 @@ final class ObjectCrashTest implements RunSeed.Reported {
     }
 
     private List<File> files(int node, String folder, String pattern) {
-        return List.of(GroupFiles.of(root.resolve("node-" + node), GROUP).resolve(folder).toFile()
+        return List.of(GroupFiles.of(cluster.node(node).directory(), GROUP).resolve(folder).toFile()
                 .listFiles((_, name) -> name.matches(pattern)));
     }
 

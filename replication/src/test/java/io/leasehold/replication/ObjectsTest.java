@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,7 +13,6 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Quota;
@@ -21,6 +20,8 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.Ledger.Step;
 import io.leasehold.replication.Ledger.Verb;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
@@ -91,7 +92,7 @@ final class ObjectsTest {
     }
 
     private static long applied(Leasehold client) {
-        return TestCluster.raw(client.session()).peers().describe(0, LONG).orElseThrow().replicas().getLast().applied();
+        return Replicas.raw(client.session()).peers().describe(0, LONG).orElseThrow().replicas().getLast().applied();
     }
 
     @Test
@@ -122,12 +123,12 @@ final class ObjectsTest {
     @Tag("long")
     @Test
     void aGroupServesWhileAnotherIsStillLoading() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicas(1).open();
             ledger.apply(MIX);
             client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open().set(0, new byte[9 << 20]);
-            File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.directory(0), GROUP)).toFile();
+            File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.node(0).directory(), GROUP)).toFile();
             Await.until(LONG, "a snapshot and its digest", () -> snapshots.exists() && snapshots.list().length == 2);
             cluster.stop(0);
 
@@ -146,7 +147,7 @@ final class ObjectsTest {
 
     /// Sends the first command of the lane that has this name.
     private static Response sendOnce(Leasehold client, String name, Operation operation) {
-        ClusterClient raw = TestCluster.raw(client.session());
+        ClusterClient raw = Replicas.raw(client.session());
         Place place = raw.onCatalogue(new Operation.Find(name), raw.begin("ls")).structure().orElseThrow().places().getFirst();
         Command command = new Command(new UUID(1, name.hashCode()), 1, 0, place.slot(), operation);
         return raw.tell(place.group(), new Request.Propose(command), raw.begin("write")).response();
@@ -194,7 +195,7 @@ final class ObjectsTest {
                 return principal.equals("shop") ? new Quota(1 << 20, 10, 1000) : Quota.UNLIMITED;
             }
         };
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(policy))) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).options(usual -> usual.withPolicy(policy)).startAll()) {
             Function<String, ObjectBuilder<RemoteSortedMap<Integer, byte[]>>> as = principal -> cluster
                     .connect(SessionOptions.defaults().withPrincipal(principal)).sortedMap("map", KeyOrder.INT, Codec.BYTES);
             RemoteSortedMap<Integer, byte[]> own = as.apply("shop").replicas(1).open();
@@ -214,7 +215,7 @@ final class ObjectsTest {
     @Tag("long")
     @Test
     void aFullNodeRefusesGrowth_andItsObjectsCanShrink() {
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(32 << 20))) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(32 << 20).startAll()) {
             RemoteSortedMap<Integer, byte[]> map = cluster.connect().sortedMap("map", KeyOrder.INT, Codec.BYTES).replicas(1).open();
             Map<Integer, byte[]> entries = Maps.toMap(IntStream.range(0, 20).boxed().toList(), _ -> new byte[1 << 20]);
             assertThatThrownBy(() -> map.putAll(entries)).isInstanceOfSatisfying(CapacityException.class,
@@ -230,7 +231,7 @@ final class ObjectsTest {
     @Tag("long")
     @Test
     void aPoisonOperationSuspendsOnlyItsObject_alsoAtReplay_untilTheCauseIsMended() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             var counter = client.counter("counter").timeout(LONG).replicas(1).open();
             ReplicatedObject<Step, Long> patient = client.object("ledger", LEDGER).timeout(LONG).replicas(1).open();
@@ -250,24 +251,25 @@ final class ObjectsTest {
     @Tag("long")
     @Test
     void aMemberWithoutTheTypeLeadsNoObject_andLosesNothing() {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicasOn(0, 1, 2).open();
             var filler = client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicasOn(0, 1, 2).open();
             ledger.apply(MIX);
             cluster.stop(0);
             startWithoutLedger(cluster, 0);
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
             assertThatIllegalArgumentException().isThrownBy(client.object("other", LEDGER).replicas(1)::open)
                     .withMessageContaining("the nodes [0] lack the type");
             assertThat(ledger.apply(MIX)).isEqualTo(32);
-            assertThat(Maps.filterValues(TestCluster.replicas(client, GROUP), Members.Replica::hasSuspendedObject)).containsOnlyKeys(0);
+            assertThat(Maps.filterValues(Replicas.of(client.members().list(), GROUP), Members.Replica::hasSuspendedObject))
+                    .containsOnlyKeys(0);
             IntStream.range(0, 24).forEach(_ -> filler.put(0, new byte[1 << 20]));
 
             // A new member gets the object by a snapshot, and is the only one left in the end.
             client.members().add(3, cluster.reserve());
             startWithoutLedger(cluster, 3);
-            TestCluster.awaitInSync(client, 0, 0, 1, 2, 3);
+            Replicas.awaitInSync(client, 0, 0, 1, 2, 3);
             // The handles must hear of the new member while they still reach an old one.
             var late = client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).open();
             ReplicatedObject<Step, Long> patient = client.object("ledger", LEDGER).timeout(LONG).open();
@@ -290,7 +292,7 @@ final class ObjectsTest {
     @Tag("long")
     @Test
     void aLeaderThatMeetsAnErrorHandsOver_andOneWithoutAMajorityServesNoQuery() {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicas(3).open();
             ReplicatedObject<Step, Long> hasty = client.object("ledger", LEDGER).timeout(Duration.ofSeconds(2)).open();
@@ -300,7 +302,7 @@ final class ObjectsTest {
             assertThat(ledger.apply(Step.of(Verb.OVERFLOW, 0))).isEqualTo(31 * 31 + 1);
             assertThat(ledger.apply(READ)).isEqualTo(31 * 31 + 1);
 
-            int leader = TestCluster.leader(client, GROUP);
+            int leader = Replicas.leader(client, GROUP);
             IntStream.of((leader + 1) % 3, (leader + 2) % 3).parallel().forEach(cluster::stop);
             // The last authority ends while the change waits in vain.
             assertThatThrownBy(() -> hasty.apply(MIX)).isInstanceOf(LeaseException.class);

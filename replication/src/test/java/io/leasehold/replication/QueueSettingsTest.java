@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
@@ -29,8 +29,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,16 +45,21 @@ final class QueueSettingsTest {
     private static final Duration DAY = Duration.ofDays(1);
 
     @AutoClose
-    private TestCluster cluster;
-    private Leasehold old;
-    private Leasehold next;
+    private static TestCluster cluster;
+    @AutoClose
+    private final Leasehold old = cluster.connect();
+    @AutoClose
+    private final Leasehold next = cluster.connect();
 
-    @BeforeEach
-    void start(@TempDir Path root) {
-        cluster = new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20)
-                .withPolicy((principal, _, rights) -> !principal.equals("reader") || rights.equals(Set.of(AccessRight.READ))));
-        old = cluster.connect(SessionOptions.defaults());
-        next = cluster.connect(SessionOptions.defaults());
+    @BeforeAll
+    static void start(@TempDir Path root) {
+        cluster = TestCluster.durable(root, 1).options(usual -> usual
+                .withPolicy((principal, _, rights) -> !principal.equals("reader") || rights.equals(Set.of(AccessRight.READ)))).startAll();
+    }
+
+    @AfterEach
+    void destroyAll() {
+        next.list().forEach(next::destroy);
     }
 
     private static QueueBuilder<Integer> queue(Leasehold client) {

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
@@ -47,7 +47,7 @@ final class RefusedRetryTest {
     @Test
     void theCallerIsNotToldThatNothingWasChanged(@TempDir Path root) throws IOException {
         SessionOptions shop = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP)).withPrincipal("shop");
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(policy));
+        try (TestCluster cluster = TestCluster.durable(root, 1).options(usual -> usual.withPolicy(policy)).startAll();
                 Relay relay = new Relay(EndpointAddress.parse(cluster.addresses().getFirst()).port());
                 Leasehold client = Leasehold.builder().nodes(relay.address()).options(shop).connect()) {
             Map<Integer, byte[]> map = client.sortedMap("map", KeyOrder.INT, Codec.BYTES).replicas(1).timeout(TestCluster.LONG).open();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Streams;
 import com.google.common.io.MoreFiles;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -33,7 +35,7 @@ final class ReplicatedEventsTest implements RunSeed.Reported {
 
     @Test
     void replayingTheEventsRebuildsTheMap_throughFailOvers(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             var map = map(client).events().replicas(3).open();
             var other = map(cluster.connect()).nearCache(NearCache.within(Duration.ofMillis(200), 100)).open();
@@ -43,9 +45,9 @@ final class ReplicatedEventsTest implements RunSeed.Reported {
             for (int round = 0; round < Tier.of(1, 6); round++) {
                 if (stopped >= 0) {
                     cluster.start(stopped);
-                    TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+                    Replicas.awaitInSync(client, GROUP, 0, 1, 2);
                 }
-                stopped = TestCluster.leader(client, GROUP);
+                stopped = Replicas.leader(client, GROUP);
                 int before = mirror.types.size();
                 var writing = CompletableFuture.runAsync(() -> Mirror.scramble(map, random, 100), Thread::startVirtualThread);
                 Await.until(TestCluster.LONG, "events come by themselves", () -> mirror.types.size() > before);
@@ -69,7 +71,7 @@ final class ReplicatedEventsTest implements RunSeed.Reported {
     @Test
     @Tag("long")
     void theNumbersOfEventsOutlastASnapshotAndARestart(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             var map = cluster.connect().map("m", Codec.INT, Codec.BYTES).timeout(TestCluster.LONG).events().replicas(1).open();
             Mirror<Integer, byte[]> mirror = new Mirror<>(map);
             for (int i = 0; i < 50; i++) {
@@ -77,7 +79,7 @@ final class ReplicatedEventsTest implements RunSeed.Reported {
                 mirror.catchUp();
             }
             Await.until(TestCluster.LONG, "there is a snapshot", () -> Streams.stream(MoreFiles.fileTraverser()
-                    .breadthFirst(GroupFiles.of(cluster.directory(0), GROUP)))
+                    .breadthFirst(GroupFiles.of(cluster.node(0).directory(), GROUP)))
                     .anyMatch(file -> file.toString().matches(".*snapshot[._\\d]+")));
 
             cluster.restartAll();

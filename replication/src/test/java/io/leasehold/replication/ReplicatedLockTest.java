@@ -17,6 +17,8 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
@@ -95,14 +97,14 @@ final class ReplicatedLockTest {
 
     @Test
     void allAddressesLeadToOneLock_whichOutlivesItsLeader() throws Exception {
-        TestCluster cluster = own(new TestCluster(root, 3));
+        TestCluster cluster = own(TestCluster.durable(root, 3).startAll());
         Leasehold client = cluster.connect();
         RemoteLock lock = acquired(client, "report");
         long token = lock.token();
         List<RemoteLock> others = cluster.addresses().stream().map(address -> at(address).lock("report")).toList();
         assertThat(others).noneMatch(RemoteLock::tryLock);
         assertThat(client.list()).singleElement().hasToString("lock 'report'").returns(3, StructureInfo::replicas);
-        cluster.stop(TestCluster.leader(client, 0));
+        cluster.stop(Replicas.leader(client, 0));
         assertThat(others).noneMatch(RemoteLock::tryLock);
         List<CompletableFuture<Long>> waiters = others.stream().map(ReplicatedLockTest::waiter).toList();
         lock.unlock();
@@ -112,7 +114,7 @@ final class ReplicatedLockTest {
     @Test
     void thePolicyGuardsEachLock_andDestroyingOrClosingEndsAHold() throws Exception {
         Path policy = Files.writeString(root.resolve("policy"), "ops admin *\nshop write lock/shop-*\nshop quota leases=2\n");
-        TestCluster cluster = own(new TestCluster(root, 1, NodeOptions.ofMemory(64 << 20).withPolicy(PolicyFile.read(policy))));
+        TestCluster cluster = own(TestCluster.durable(root, 1).options(usual -> usual.withPolicy(PolicyFile.read(policy))).startAll());
         Leasehold ops = cluster.connect(TCP.withPrincipal("ops"));
         Leasehold shop = cluster.connect(TCP.withPrincipal("shop"));
         RemoteLock secret = acquired(ops, "secret");
@@ -146,7 +148,7 @@ final class ReplicatedLockTest {
         // The holder would go round the relay if the catalogue had the node's own address.
         own(DurableNode.start(options.withDevice(options.device().withAddress("127.0.0.1", port)), root, List.of(relay.address())));
         Leasehold other = at("127.0.0.1:" + port);
-        Peers peers = TestCluster.raw(other.session()).peers();
+        Peers peers = Replicas.raw(other.session()).peers();
         LongSupplier entries = () -> peers.describe(0, LONG).orElseThrow().replicas().getFirst().applied();
         Await.until(LONG, "the node has joined", () -> peers.describe(0, LONG).flatMap(status -> status.layout().member(0))
                 .filter(member -> member.directory() != 0).isPresent());
@@ -164,7 +166,7 @@ final class ReplicatedLockTest {
     @Test
     @Tag("long")
     void aWaitCanBeInterrupted_andAHandleFindsAClusterThatWasFoundedAnew() throws Exception {
-        TestCluster cluster = own(new TestCluster(root, 1));
+        TestCluster cluster = own(TestCluster.durable(root, 1).startAll());
         RemoteLock lock = cluster.connect().lock("report");
         long token = tokenOfOneHold(lock);
         cluster.stop(0);
@@ -173,7 +175,7 @@ final class ReplicatedLockTest {
         Await.until(LONG, "a wait for a leader", () -> thread.getState() == Thread.State.TIMED_WAITING);
         thread.interrupt();
         assertThatThrownBy(wait::get).hasCauseInstanceOf(InterruptedException.class);
-        MoreFiles.deleteRecursively(cluster.directory(0), RecursiveDeleteOption.ALLOW_INSECURE);
+        MoreFiles.deleteRecursively(cluster.node(0).directory(), RecursiveDeleteOption.ALLOW_INSECURE);
         cluster.start(0);
         assertThat(tokenOfOneHold(lock)).isGreaterThan(token);
     }
@@ -181,7 +183,7 @@ final class ReplicatedLockTest {
     @Test
     @Tag("long")
     void aHoldOutlastsAllFirstMembers() throws Exception {
-        TestCluster cluster = own(new TestCluster(root, 3));
+        TestCluster cluster = own(TestCluster.durable(root, 3).startAll());
         RemoteLock lock = acquired(cluster.connect(), "report");
         long token = lock.token();
         CompletableFuture<Long> next = waiter(at(cluster.addresses().getFirst()).lock("report"));
@@ -190,7 +192,7 @@ final class ReplicatedLockTest {
             operator.members().add(old + 3, cluster.reserve());
             cluster.start(old + 3);
             operator = at(cluster.addresses().get(old + 2));
-            TestCluster.awaitInSync(operator, 0, old, old + 1, old + 2, old + 3);
+            Replicas.awaitInSync(operator, 0, old, old + 1, old + 2, old + 3);
             operator.members().remove(old);
             assertThat(cluster.node(old).whenEnded()).succeedsWithin(LONG);
         }
@@ -202,13 +204,13 @@ final class ReplicatedLockTest {
     @Test
     @Tag("long")
     void anUnreplicatedHoldEndsBeforeTheFirstReplicatedOneBegins() throws Exception {
-        TestCluster cluster = own(new TestCluster(root, 3));
+        TestCluster cluster = own(TestCluster.durable(root, 3).startAll());
         Leasehold client = cluster.connect();
         client.members().replicateLocks(false);
         cluster.stop(2);
         assertThatIllegalArgumentException().isThrownBy(() -> client.members().replicateLocks(true)).withMessageContaining("[2]");
         cluster.start(2);
-        TestCluster.awaitInSync(client, 0, 0, 1, 2);
+        Replicas.awaitInSync(client, 0, 0, 1, 2);
         RemoteLock lock = acquired(client, "report");
         assertThat(client.describe("report").orElseThrow().replicas()).isZero();
         RemoteLock other = at(cluster.addresses().get(1)).lock("report");

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,11 +11,12 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
 import io.leasehold.structures.Leasehold;
@@ -72,7 +73,7 @@ final class ReplicatedStructuresTest implements RunSeed.Reported {
 
     @BeforeAll
     void start(@TempDir Path root) {
-        cluster = new TestCluster(root, 3, NodeOptions.ofMemory(Tier.of(64, 512) << 20).withPolicy(POLICY));
+        cluster = TestCluster.durable(root, 3).memory(Tier.of(64, 512) << 20).options(usual -> usual.withPolicy(POLICY)).startAll();
         client = cluster.connect();
     }
 
@@ -163,7 +164,7 @@ final class ReplicatedStructuresTest implements RunSeed.Reported {
 
     /// The entries that the most advanced replicas of all groups have applied.
     private long entries() {
-        Peers peers = TestCluster.raw(client.session()).peers();
+        Peers peers = Replicas.raw(client.session()).peers();
         return IntStream.range(0, 3).boxed().flatMap(node -> peers.describe(node, LONG).orElseThrow().replicas().stream())
                 .collect(Collectors.toMap(NodeAnswer.Progress::group, NodeAnswer.Progress::applied, Math::max)).values().stream()
                 .mapToLong(Long::longValue).sum();
@@ -254,9 +255,9 @@ final class ReplicatedStructuresTest implements RunSeed.Reported {
         map("secret").replicas(3).open().put(1L, 2L);
         Leasehold reader = cluster.connect(SessionOptions.defaults().withPrincipal(READER));
         var open = reader.map("public", Codec.LONG, Codec.LONG).open();
-        ClusterClient owner = TestCluster.raw(client.session());
+        ClusterClient owner = Replicas.raw(client.session());
         Place secret = owner.onCatalogue(new Operation.Find("secret"), owner.begin("test")).structure().orElseThrow().places().getFirst();
-        ClusterClient raw = TestCluster.raw(reader.session());
+        ClusterClient raw = Replicas.raw(reader.session());
         assertThat(reader.describe("public")).isPresent();
         assertThat(open).isEqualTo(Map.of(1L, 2L));
         for (ThrowingCallable call : List.<ThrowingCallable>of(() -> open.put(1L, 3L), () -> reader.describe("secret"),
@@ -271,7 +272,7 @@ final class ReplicatedStructuresTest implements RunSeed.Reported {
     @Test
     void noClientCanChangeAReplicaItself() {
         map("guarded").replicas(3).open().put(1L, 2L);
-        ClusterClient raw = TestCluster.raw(client.session());
+        ClusterClient raw = Replicas.raw(client.session());
         Place place = raw.onCatalogue(new Operation.Find("guarded"), raw.begin("test")).structure().orElseThrow().places().getFirst();
         ClusterClient.Reply reply = raw.ask(place.group(), new Request.Authorise(place.slot()), raw.begin("test"));
         String name = ((NodeAnswer.Authority) reply.response().answer()).heap();

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -11,6 +11,8 @@ import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Directories;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.ArenaBuilder;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
@@ -56,7 +58,7 @@ final class RestoreUnderClientsTest {
 
     @Test
     void aHandleNeverReachesAnotherStructure_andIsToldThatItsOwnIsGone() {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold shop = cluster.connect();
             RemoteHashMap<Integer, String> stock = map(shop, "stock");
             stock.put(1, "pears");
@@ -83,7 +85,7 @@ final class RestoreUnderClientsTest {
 
     @Test
     void aReceiptSettlesNothingElse_andOneFromBeforeTheBackupStillCounts() throws InterruptedException {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             RemoteWorkQueue<String> jobs = client.workQueue("jobs", Codec.UTF_8).visibility(HOUR).timeout(LONG).replicas(1).open();
             RemoteQueue<String> queue = client.queue("queue", Codec.UTF_8).acknowledged(HOUR).timeout(LONG).replicas(1).open();
@@ -117,7 +119,7 @@ final class RestoreUnderClientsTest {
 
     @Test
     void aListenerIsToldOfAGapAndANearCacheEmpties_butNotAfterARestart() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             RemoteHashMap<Integer, String> map = client.map("m", Codec.INT, Codec.UTF_8).events().timeout(LONG).replicas(1).open();
             RemoteHashMap<Integer, String> near = client.map("m", Codec.INT, Codec.UTF_8).timeout(LONG)
@@ -169,7 +171,7 @@ final class RestoreUnderClientsTest {
 
     @Test
     void anArenaIsLost_insteadOfWritingOverAnOlderState() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             ArenaBuilder builder = RemoteArena.builder(client.session()).named("arena").timeout(LONG).replicas(1);
             RemoteArena arena = builder.open();
@@ -188,13 +190,13 @@ final class RestoreUnderClientsTest {
 
     @Test
     void aLockHasOneHolder_andItsTokensGrow() throws IOException {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             RemoteLock rival = cluster.connect().lock("report");
             assertThat(rival.tryLock()).isTrue();
             rival.unlock();
             cluster.backUp();
             SessionOptions tcp = SessionOptions.defaults().withDevice(SessionOptions.defaults().device().withLinks(Link.TCP));
-            try (Relay relay = new Relay(cluster.options(0).device().port());
+            try (Relay relay = new Relay(cluster.node(0).port());
                     Leasehold cutOff = Leasehold.builder().nodes(relay.address()).options(tcp).connect()) {
                 RemoteLock lock = cutOff.lock("report");
                 lock.lock();
@@ -212,7 +214,7 @@ final class RestoreUnderClientsTest {
 
     @Test
     void aClientFindsTheMembersOfTheBackupAgain() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             RemoteHashMap<Integer, String> map = client.map("m", Codec.INT, Codec.UTF_8).timeout(LONG).replicas(1).open();
             map.put(1, "early");
@@ -225,8 +227,8 @@ final class RestoreUnderClientsTest {
             assertThat(map.put(1, "lost")).isEqualTo("early");
             Await.until(LONG, "the client knows that node 0 has left", () -> client.session().cluster().nodes().equals(List.of(1)));
             cluster.stop(1);
-            cluster.addresses().removeLast();
-            cluster.restore(0);
+            Directories.copy(cluster.backup(0), cluster.node(0).directory());
+            cluster.node(0).start(cluster.addresses().subList(0, 1));
 
             assertThat(map.put(1, "later")).isEqualTo("early");
             assertThat(client.members().list()).map(Members.Member::node).containsExactly(0);

@@ -1,12 +1,15 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.Directories;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
@@ -15,7 +18,6 @@ import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -36,11 +38,12 @@ final class ReusedAddressTest {
 
     @Test
     void clientsAndMembersTakeAStrangerAtAMembersAddressForDown() {
-        try (TestCluster live = new TestCluster(root.resolve("live"), 3); TestCluster test = new TestCluster(root.resolve("test"), 0)) {
+        try (TestCluster live = TestCluster.durable(root.resolve("live"), 3).startAll();
+                TestCluster test = TestCluster.durable(root.resolve("test"), 1)) {
             stock(live.connect(), 3).put(0, "live");
-            TestCluster.awaitInSync(live.connect(), 1, 0, 1, 2);
+            Replicas.awaitInSync(live.connect(), 1, 0, 1, 2);
             IntStream.range(0, 3).forEach(live::stop);
-            test.addresses().add(live.addresses().getFirst());
+            test.node(0).moveTo(live.node(0).port());
             test.start(0);
             RemoteHashMap<Integer, String> foreign = stock(test.connect(), 1);
             foreign.put(0, "test");
@@ -59,17 +62,18 @@ final class ReusedAddressTest {
 
     @Test
     void aFounderAtAMembersAddressTakesNoLogFromThatMembersLeader() {
-        try (TestCluster live = new TestCluster(root.resolve("live"), 3); TestCluster test = new TestCluster(root.resolve("test"), 0)) {
+        try (TestCluster live = TestCluster.durable(root.resolve("live"), 3).startAll();
+                TestCluster test = TestCluster.durable(root.resolve("test"), 1)) {
             RemoteHashMap<Integer, String> own = stock(live.connect(), 3);
             live.stop(0);
             own.put(0, "live");
-            test.addresses().add(live.addresses().getFirst());
+            test.node(0).moveTo(live.node(0).port());
             List<String> founders = List.of(test.addresses().getFirst(), test.reserve(), test.reserve());
             // Node 1 responds to node 0 but cannot reach it, so node 0 runs Raft alone and without an id.
-            test.start(1, List.of("127.0.0.1:" + Ports.unused(), founders.get(1), founders.get(2)), InstantSource.system());
+            test.node(1).start(List.of("127.0.0.1:" + Ports.unused(), founders.get(1), founders.get(2)));
             test.start(0);
             try (Session session = Session.connect(founders.getFirst(), SessionOptions.defaults())) {
-                Peers peers = TestCluster.raw(session).peers();
+                Peers peers = Replicas.raw(session).peers();
                 Await.until(LONG, "node 0 runs its replica", () -> !peers.describe(0, LONG).orElseThrow().replicas().isEmpty());
                 // The other cluster's leader tries again each second.
                 assertThat(Await.holdsWithin(Duration.ofSeconds(3), () -> peers.describe(0, LONG)
@@ -84,12 +88,13 @@ final class ReusedAddressTest {
 
     @Test
     void aCopyOfADirectoryStartsAtAnotherAddressOnlyWhenItsOriginalHasStopped() {
-        try (TestCluster live = new TestCluster(root.resolve("live"), 2); TestCluster copy = new TestCluster(root.resolve("copy"), 0)) {
+        try (TestCluster live = TestCluster.durable(root.resolve("live"), 2).startAll();
+                TestCluster copy = TestCluster.durable(root.resolve("copy"), 0)) {
             stock(live.connect(), 2).put(0, "live");
             live.backUp();
             for (int node = 0; node < 2; node++) {
                 copy.reserve();
-                TestCluster.copy(root.resolve("live/backup-" + node), copy.directory(node));
+                Directories.copy(live.backup(node), copy.node(node).directory());
             }
 
             assertThatThrownBy(() -> copy.start(0)).hasMessageContaining("which still runs at " + live.addresses().getFirst());
@@ -101,12 +106,13 @@ final class ReusedAddressTest {
 
     @Test
     void aHandleIsToldWhenANewClusterHasReplacedItsOwn() {
-        try (TestCluster first = new TestCluster(root.resolve("first"), 1); TestCluster next = new TestCluster(root.resolve("next"), 0)) {
+        try (TestCluster first = TestCluster.durable(root.resolve("first"), 1).startAll();
+                TestCluster next = TestCluster.durable(root.resolve("next"), 1)) {
             Leasehold client = first.connect();
             RemoteHashMap<Integer, String> old = stock(client, 1);
             old.put(0, "first");
             first.stop(0);
-            next.addresses().addAll(first.addresses());
+            next.node(0).moveTo(first.node(0).port());
             next.start(0);
 
             RemoteHashMap<Integer, String> later = stock(client, 1);

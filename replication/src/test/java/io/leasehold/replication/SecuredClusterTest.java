@@ -17,6 +17,8 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
 import io.leasehold.replication.stream.OutgoingStreams;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -69,7 +71,8 @@ final class SecuredClusterTest {
                 shop quota memory=512k
                 """));
         // Nodes that shared an instance would trust each other without a handshake.
-        cluster = new TestCluster(root, 3, NodeOptions.ofMemory(64 << 20).withPolicy(policy), _ -> settings(member));
+        cluster = TestCluster.durable(root, 3).options(usual -> usual.withPolicy(policy))
+                .settings(usual -> usual.tls(settings(member).tls())).startAll();
         ops = connect("ops");
     }
 
@@ -86,7 +89,7 @@ final class SecuredClusterTest {
     }
 
     private Leasehold.Builder client(String principal) {
-        return Leasehold.builder().nodes(String.join(",", cluster.addresses())).token(principal + SECRET)
+        return Leasehold.builder().nodes(cluster.list()).token(principal + SECRET)
                 .tls(Tls.builder().trust(authority.authority()).build());
     }
 
@@ -112,7 +115,7 @@ final class SecuredClusterTest {
         assertThatThrownBy(() -> client("ops").principal(AccessPolicy.NODE_PRINCIPAL).connect()).isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(() -> connect("stranger")).isInstanceOf(AccessDeniedException.class);
         // Not even the right to administer every name is enough.
-        ClusterClient raw = TestCluster.raw(ops.session());
+        ClusterClient raw = Replicas.raw(ops.session());
         for (ThrowingCallable call : List.<ThrowingCallable>of(() -> raw.ask(0, new Request.Raft(0, new byte[0]), raw.begin("test")),
                 () -> raw.onCatalogue(new Operation.Join(1, 5, "127.0.0.1:1"), raw.begin("test")),
                 () -> raw.onCatalogue(new Operation.Moved(0, List.of(1)), raw.begin("test")))) {
@@ -141,9 +144,10 @@ final class SecuredClusterTest {
     @Test
     void aMemberNeedsTheCertificateOfOne(@TempDir Path data) {
         NodeSettings settings = settings(authority.issue("ops"));
-        assertThatIllegalArgumentException().isThrownBy(() -> DurableNode.start(cluster.options(0), settings, data, cluster.addresses()))
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> DurableNode.start(cluster.node(0).options(), settings, data, cluster.addresses()))
                 .withMessageContaining("CN leasehold-node");
-        NodeOptions remote = cluster.options(0).withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        NodeOptions remote = cluster.node(0).options().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
         assertThatIllegalArgumentException().isThrownBy(() -> DurableNode.start(remote, settings, data, List.of()))
                 .withMessageContaining("local link");
     }

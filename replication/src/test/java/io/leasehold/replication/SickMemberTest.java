@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
@@ -8,11 +8,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.StoredSnapshot;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -57,8 +58,8 @@ final class SickMemberTest {
     Path root;
 
     private TestCluster cluster(int count, NodeOptions options, long electionMillis) {
-        return new TestCluster(root, count, options,
-                _ -> NodeSettings.builder().electionTimeout(Duration.ofMillis(electionMillis)).build());
+        return TestCluster.durable(root, count).options(_ -> options)
+                .settings(usual -> usual.electionTimeout(Duration.ofMillis(electionMillis))).startAll();
     }
 
     private static RemoteHashMap<Integer, byte[]> map(Leasehold client, int replicas) {
@@ -103,11 +104,11 @@ final class SickMemberTest {
     /// A slow disk makes each authority late. So does a clock that advances by a second whenever the client reads it.
     @Test
     void aReaderDoesNotSpendItsTimeoutOnLateAuthorities() {
-        try (TestCluster cluster = new TestCluster(root, 1)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             Leasehold client = cluster.connect();
             map(client, 1).put(0, new byte[0]);
             AtomicLong seconds = new AtomicLong();
-            ClusterClient late = new ClusterClient(TestCluster.raw(client.session()).peers(), TimeLimit.fixed(Duration.ofHours(1)),
+            ClusterClient late = new ClusterClient(Replicas.raw(client.session()).peers(), TimeLimit.fixed(Duration.ofHours(1)),
                     new SystemSources(() -> TimeUnit.SECONDS.toNanos(seconds.incrementAndGet()), new Random(1)), new SplittableRandom(1));
             Place place = late.onCatalogue(new Operation.Find("map"), late.begin("test")).structure().orElseThrow().places().getFirst();
             ReplicaReader reader = new ReplicaReader(late, place, "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
@@ -127,19 +128,19 @@ final class SickMemberTest {
             Leasehold client = cluster.connect();
             RemoteHashMap<Integer, byte[]> map = map(client, 3);
             map.put(0, new byte[0]);
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
-            Await.until(LONG, "node 0 leads", () -> TestCluster.leader(client, GROUP) == 0);
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
+            Await.until(LONG, "node 0 leads", () -> Replicas.leader(client, GROUP) == 0);
             cluster.stop(2);
             fill(map, 8, 40);
-            Path first = GroupFiles.of(cluster.directory(0), GROUP).resolve("current");
+            Path first = GroupFiles.of(cluster.node(0).directory(), GROUP).resolve("current");
             Await.until(LONG, "the log is purged", () -> Stream.of(first.toFile().list()).noneMatch(name -> name.startsWith("log_0-")));
-            flip(snapshots(cluster.directory(0)).getFirst().file(), 1000);
+            flip(snapshots(cluster.node(0).directory()).getFirst().file(), 1000);
 
             cluster.start(2);
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
-            assertThat(isIntact(snapshots(cluster.directory(2)))).isTrue();
-            assertThat(isIntact(snapshots(cluster.directory(0)))).isTrue();
-            assertThat(GroupFiles.of(cluster.directory(2), GROUP).resolve("tmp")).doesNotExist();
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
+            assertThat(isIntact(snapshots(cluster.node(2).directory()))).isTrue();
+            assertThat(isIntact(snapshots(cluster.node(0).directory()))).isTrue();
+            assertThat(GroupFiles.of(cluster.node(2).directory(), GROUP).resolve("tmp")).doesNotExist();
         }
     }
 
@@ -149,7 +150,7 @@ final class SickMemberTest {
             Leasehold client = cluster.connect();
             RemoteHashMap<Integer, byte[]> map = map(client, 1);
             fill(map, 4, 2);
-            Path directory = cluster.directory(0);
+            Path directory = cluster.node(0).directory();
             flip(GroupFiles.of(directory, GROUP).resolve("current/log_inprogress_0"), 1000);
             Files.delete(directory.resolve("identity"));
             Files.delete(directory.resolve("watermarks/" + GROUP));
@@ -176,11 +177,11 @@ final class SickMemberTest {
         try (TestCluster cluster = cluster(3, NODE.withPolicy(policy), 300)) {
             Leasehold client = cluster.connect();
             map(client, 3).put(0, new byte[1]);
-            Await.until(LONG, "node 0 leads", () -> TestCluster.leader(client, GROUP) == 0);
-            try (Session staller = Session.connect(cluster.node(0).node().address(), SessionOptions.defaults().withPrincipal("staller"))) {
+            Await.until(LONG, "node 0 leads", () -> Replicas.leader(client, GROUP) == 0);
+            try (Session staller = Session.connect(cluster.node(0).endpoint(), SessionOptions.defaults().withPrincipal("staller"))) {
                 CompletableFuture<?> _ = CompletableFuture.runAsync(() -> staller.openOrCreate("any", 8), Thread::startVirtualThread);
                 try (Leasehold other = Leasehold.connect(cluster.addresses().get(1))) {
-                    Await.until(LONG, "another node leads", () -> TestCluster.leader(other, GROUP) != 0);
+                    Await.until(LONG, "another node leads", () -> Replicas.leader(other, GROUP) != 0);
                     map(other, 3).put(0, new byte[2]);
                 } finally {
                     resumed.countDown();
@@ -197,13 +198,13 @@ final class SickMemberTest {
             Leasehold client = cluster.connect();
             RemoteHashMap<Integer, byte[]> map = map(client, 3);
             map.put(0, new byte[0]);
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
             cluster.stop(0);
             fill(map, 200, 1);
-            NodeOptions small = NodeOptions.ofMemory(4 << 20).withNode(0).withDevice(cluster.options(0).device());
-            try (DurableNode node = DurableNode.start(small, cluster.directory(0), cluster.addresses())) {
+            NodeOptions small = NodeOptions.ofMemory(4 << 20).withNode(0).withDevice(cluster.node(0).options().device());
+            try (DurableNode node = DurableNode.start(small, cluster.node(0).directory(), cluster.addresses())) {
                 Await.until(LONG, "it has ended", () -> {
-                    assertThat(TestCluster.replicas(client, GROUP).values()).noneMatch(replica -> replica.leader() == 0);
+                    assertThat(Replicas.of(client.members().list(), GROUP).values()).noneMatch(replica -> replica.leader() == 0);
                     return node.whenEnded().isDone();
                 });
                 assertThat(node.whenEnded()).failsWithin(LONG).withThrowableThat().withMessageContaining("--memory 13m");
@@ -217,7 +218,7 @@ final class SickMemberTest {
         try (TestCluster cluster = cluster(1, NODE, 20_000)) {
             Leasehold client = cluster.connect();
             map(client, 1).put(0, new byte[1]);
-            ClusterClient raw = TestCluster.raw(client.session());
+            ClusterClient raw = Replicas.raw(client.session());
             int slot = raw.onCatalogue(new Operation.Find("map"), raw.begin("test")).structure().orElseThrow().places().getFirst().slot();
             NodeAnswer answer = raw.ask(GROUP, new Request.Authorise(slot), raw.begin("test")).response().answer();
             assertThat(Duration.ofNanos(((NodeAnswer.Authority) answer).remainingNanos()))

@@ -1,9 +1,9 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.NodeOptions;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
@@ -26,7 +26,7 @@ final class SlowLeaderTest {
 
     @Test
     void itsClientsWait_andNoWriteEndsInDoubt(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 1, NodeOptions.ofMemory(384 << 20));
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(384 << 20).startAll();
                 ExecutorService threads = Executors.newCachedThreadPool()) {
             Leasehold client = cluster.connect();
             Map<Integer, byte[]> map = client.map("documents", Codec.INT, Codec.BYTES).replicas(1).timeout(LONG).open();

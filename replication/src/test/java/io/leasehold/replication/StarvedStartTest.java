@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.TestCluster;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ final class StarvedStartTest {
             }
             return System.nanoTime();
         });
-        try (TestCluster cluster = new TestCluster(root, 1, options)) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).options(_ -> options).startAll()) {
             assertThat(cluster.connect().counter("orders").replicas(1).timeout(TestCluster.LONG).open().incrementAndGet()).isOne();
             assertThat(hasStalled).isTrue();
         }

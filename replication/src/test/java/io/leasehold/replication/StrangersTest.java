@@ -8,6 +8,7 @@ import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
@@ -26,7 +27,8 @@ final class StrangersTest {
 
     @Test
     void neitherADurableNorAVolatileStrangerStandsForAMember(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 3); Leasehold single = Leasehold.connect(cluster.addresses().getFirst())) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll();
+                Leasehold single = Leasehold.connect(cluster.addresses().getFirst())) {
             Leasehold running = cluster.connect();
             running.counter("counter").timeout(TestCluster.LONG).replicas(3).open().set(1);
             Await.until(TestCluster.LONG, "node 0 to announce the others", () -> single.session().hasPeers());
@@ -36,17 +38,17 @@ final class StrangersTest {
             single.session().whenEnded().join();
             List<Session> sessions = List.of(atFirst, single.session());
 
-            try (DurableNode _ = DurableNode.start(cluster.options(0), root.resolve("stranger"), List.of());
+            try (DurableNode _ = DurableNode.start(cluster.node(0).options(), root.resolve("stranger"), List.of());
                     Leasehold other = Leasehold.connect(cluster.addresses().getFirst())) {
                 other.counter("counter").timeout(TestCluster.LONG).replicas(1).open().set(2);
                 assertDown(cluster, sessions, "belongs to");
             }
             // Its other founders never come, so it has no id.
-            try (DurableNode _ = DurableNode.start(cluster.options(0), root.resolve("founder"),
+            try (DurableNode _ = DurableNode.start(cluster.node(0).options(), root.resolve("founder"),
                     List.of(cluster.addresses().getFirst(), "127.0.0.1:" + Ports.unused(), "127.0.0.1:" + Ports.unused()))) {
                 assertDown(cluster, sessions, "has not joined");
             }
-            try (MemoryNode _ = MemoryNode.start(cluster.options(0))) {
+            try (MemoryNode _ = MemoryNode.start(cluster.node(0).options())) {
                 assertDown(cluster, sessions, "belongs to");
             }
             cluster.start(0);

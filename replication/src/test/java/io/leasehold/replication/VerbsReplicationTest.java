@@ -1,13 +1,14 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -36,7 +37,7 @@ final class VerbsReplicationTest {
 
     @Test
     void aMapIsReadOneSidedly_beforeAndAfterItsLeaderStops(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 3, NodeOptions.ofMemory(64 << 20).withDevice(DeviceOptions.verbs()));
+        try (TestCluster cluster = TestCluster.durable(root, 3).options(usual -> usual.withDevice(DeviceOptions.verbs())).startAll();
                 Leasehold client = connect(cluster)) {
             Await.until(LONG, "all nodes have joined", () -> haveJoined(client));
             RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).timeout(LONG).replicas(3).open();
@@ -44,9 +45,9 @@ final class VerbsReplicationTest {
             Map<Integer, Integer> before = Maps.toMap(KEYS, key -> key + 1);
             map.putAll(before);
             assertReadOneSidedly(client, map, before);
-            TestCluster.awaitInSync(client, GROUP, 0, 1, 2);
+            Replicas.awaitInSync(client, GROUP, 0, 1, 2);
 
-            cluster.stop(TestCluster.leader(client, GROUP));
+            cluster.stop(Replicas.leader(client, GROUP));
             assertReadOneSidedly(client, map, before);
             Map<Integer, Integer> after = Maps.toMap(KEYS, key -> -key);
             map.putAll(after);
@@ -70,9 +71,9 @@ final class VerbsReplicationTest {
 
     /// A read through the log takes an entry. The leader's authority takes some too, so a slow round may have to be repeated.
     private static void assertReadOneSidedly(Leasehold client, Map<Integer, Integer> map, Map<Integer, Integer> expected) {
-        Peers peers = TestCluster.raw(client.session()).peers();
+        Peers peers = Replicas.raw(client.session()).peers();
         Await.until(LONG, "reads take far fewer entries than there are keys", () -> {
-            int leader = TestCluster.leader(client, GROUP);
+            int leader = Replicas.leader(client, GROUP);
             long first = applied(peers, leader);
             expected.forEach((key, value) -> assertThat(map.get(key)).isEqualTo(value));
             return applied(peers, leader) - first < KEYS.size() / 4;

@@ -1,6 +1,6 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -18,6 +18,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
 import io.leasehold.structures.Job;
@@ -73,8 +74,8 @@ final class WorkQueueTest {
 
     @BeforeAll
     void start(@TempDir Path root) {
-        cluster = new TestCluster(root, 1, NodeOptions.ofMemory(128 << 20)
-                .withPolicy((principal, _, rights) -> !principal.equals("reader") || rights.equals(Set.of(AccessRight.READ))));
+        cluster = TestCluster.durable(root, 1).memory(128 << 20).options(usual -> usual
+                .withPolicy((principal, _, rights) -> !principal.equals("reader") || rights.equals(Set.of(AccessRight.READ)))).startAll();
         client = cluster.connect(over(Link.TCP));
     }
 
@@ -303,10 +304,10 @@ final class WorkQueueTest {
     void manyAndLongJobsOutliveTheirProducer(Link link, boolean replicates) throws InterruptedException {
         builder(replicates, Codec.UTF_8).visibility(Duration.ofMillis(1)).maxDeliveries(1).open().close();
         List<String> values = IntStream.range(0, 3000).mapToObj(i -> i % 1400 == 0 ? "x".repeat(1 << 20) : "job " + i).toList();
-        try (Session session = Session.connect(cluster.node(0).node().address(), over(link)); Leasehold producer = Leasehold.on(session)) {
+        try (Session session = Session.connect(cluster.node(0).endpoint(), over(link)); Leasehold producer = Leasehold.on(session)) {
             producer.workQueue(name, Codec.UTF_8).open().addAll(values);
         }
-        try (Session session = Session.connect(cluster.node(0).node().address(), over(link)); Leasehold consumer = Leasehold.on(session)) {
+        try (Session session = Session.connect(cluster.node(0).endpoint(), over(link)); Leasehold consumer = Leasehold.on(session)) {
             var queue = consumer.workQueue(name, Codec.UTF_8).open();
             List<String> received = new ArrayList<>();
             while (received.size() < values.size()) {

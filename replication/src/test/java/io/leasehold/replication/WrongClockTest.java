@@ -1,8 +1,10 @@
 package io.leasehold.replication;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
@@ -65,13 +67,13 @@ final class WrongClockTest {
 
     @Test
     void theMajorityOutvotesAMember_whichIsSickUntilItsClockIsRight() throws InterruptedException {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             // No other node can lead the second ones.
             List<Timers> all = List.of(Timers.of(client, 0, 1, 2).setForAnHour(), Timers.of(client, 0).setForAnHour());
             IntStream.range(0, 3).forEach(cluster::stop);
             error = Duration.ofDays(1);
-            cluster.start(0, cluster.addresses(), clock);
+            cluster.node(0).wallClock(clock).start();
             cluster.start(1);
             cluster.start(2);
 
@@ -81,7 +83,7 @@ final class WrongClockTest {
                     timers.assertLongOnesWait();
                 }
                 Await.until(LONG, "node 0 says why it is sick", () -> troubles(client, 0).contains("wall clock is 86400 s " + side));
-                Await.until(LONG, "another node leads", () -> TestCluster.leader(client, GROUP) != 0);
+                Await.until(LONG, "another node leads", () -> Replicas.leader(client, GROUP) != 0);
                 Await.until(LONG, "the client has reconnected to the others",
                         () -> IntStream.of(1, 2).allMatch(node -> client.members().health(node).isPresent()));
                 assertThat(List.of(troubles(client, 1), troubles(client, 2))).containsOnly("[]");
@@ -94,11 +96,11 @@ final class WrongClockTest {
 
     @Test
     void timeThatHasPassedForAllMembersCounts_alsoWhileTheyWereDown() {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Timers timers = Timers.of(cluster.connect(), 0, 1, 2).setForAnHour();
             IntStream.range(0, 3).forEach(cluster::stop);
             error = Duration.ofDays(1);
-            IntStream.range(0, 2).forEach(node -> cluster.start(node, cluster.addresses(), clock));
+            IntStream.range(0, 2).forEach(node -> cluster.node(node).wallClock(clock).start());
 
             timers.sessions.set(2, 2, HOUR);
             assertThat(timers.sessions).isEqualTo(Map.of(2, 2));
@@ -107,10 +109,10 @@ final class WrongClockTest {
 
     @Test
     void theTimersOfASingleNodeRunOnWhenItsClockIsSetRight() throws InterruptedException {
-        try (TestCluster cluster = new TestCluster(root, 0)) {
+        try (TestCluster cluster = TestCluster.durable(root, 0)) {
             cluster.reserve();
             error = Duration.ofDays(1);
-            cluster.start(0, cluster.addresses(), clock);
+            cluster.node(0).wallClock(clock).start();
             Timers timers = Timers.of(cluster.connect(), 0).setForAnHour();
 
             error = Duration.ZERO;

@@ -1,9 +1,6 @@
 package io.leasehold.structures;
 
-import io.leasehold.replication.TestCluster;
-import io.leasehold.structures.Codec;
-import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.MapBuilder;
+import io.leasehold.rig.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -22,7 +19,7 @@ final class ReplicatedSuitesTest {
 
     @BeforeAll
     void start(@TempDir Path root) {
-        cluster = new TestCluster(root, 3);
+        cluster = TestCluster.durable(root, 3).startAll();
         client = cluster.connect();
     }
 

@@ -7,7 +7,7 @@ import com.google.common.collect.testing.TestStringSortedMapGenerator;
 import com.google.common.collect.testing.features.CollectionFeature;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.MapFeature;
-import io.leasehold.replication.TestCluster;
+import io.leasehold.rig.TestCluster;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
@@ -71,7 +71,7 @@ final class SortedMapSuiteTest {
 
     @Test
     void allItsTestsPass(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, 3)) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
             Leasehold client = cluster.connect();
             for (int map = 0; map <= THREADS; map++) {
                 unused.add(client.sortedMap("map " + map, KeyOrder.STRING, Codec.UTF_8).timeout(TestCluster.LONG).replicasOn(0, 1, 2)

@@ -17,7 +17,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
-import io.leasehold.replication.TestCluster;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.ContractRow.Backing;
 import io.leasehold.structures.ContractRow.Opened;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
@@ -110,7 +110,7 @@ final class StructureContractTest {
             NODES.add(MemoryNode.start(NodeOptions.ofMemory(256 << 20).withNode(node)));
             RELAYS.add(new Relay(NODES.getLast().address().port()));
         }
-        durable = new TestCluster(root, 1, NodeOptions.ofMemory(256 << 20));
+        durable = TestCluster.durable(root, 1).memory(256 << 20).startAll();
         SESSIONS.put(Backing.NODE, Session.connect(RELAYS.getFirst().address(), TCP));
         SESSIONS.put(Backing.CLUSTER, Session.connect(Cluster.parse(RELAYS.getFirst().address() + "," + RELAYS.getLast().address()), TCP));
         SESSIONS.put(Backing.REPLICATED, Session.connect(durable.addresses().getFirst(), TCP));

@@ -11,6 +11,7 @@ import com.google.common.primitives.Bytes;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
@@ -18,6 +19,7 @@ import io.leasehold.lease.call.Caller;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Hostility;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
@@ -55,7 +57,7 @@ final class AccessPathTest implements RunSeed.Reported {
     private static final int EACH = Tier.of(300, 3_000);
     private static final Duration LONG = Duration.ofSeconds(60);
 
-    private final Deployment deployment = new Deployment(1, Link.TCP);
+    private final TestCluster deployment = Clusters.start(1, Link.TCP);
     private final AtomicLong paddings = new AtomicLong();
 
     @AfterEach
@@ -64,15 +66,15 @@ final class AccessPathTest implements RunSeed.Reported {
     }
 
     private Leasehold client(String principal) {
-        return Leasehold.on(deployment.connect(principal));
+        return Leasehold.on(deployment.session(principal));
     }
 
     private RemoteHashMap<Long, Long> map(AccessPath path) {
-        return client(Deployment.WRITER).map("map", Codec.LONG, Codec.LONG).options(MapWorld.OPTIONS.withMaxDepth(12)).path(path).open();
+        return client(Clusters.WRITER).map("map", Codec.LONG, Codec.LONG).options(MapWorld.OPTIONS.withMaxDepth(12)).path(path).open();
     }
 
     private RemoteQueue<Long> queue(AccessPath path) {
-        return client(Deployment.WRITER).queue("queue", Codec.LONG).options(QueueOptions.unbounded().withSlotsPerSegment(8)).path(path)
+        return client(Clusters.WRITER).queue("queue", Codec.LONG).options(QueueOptions.unbounded().withSlotsPerSegment(8)).path(path)
                 .open();
     }
 
@@ -90,7 +92,7 @@ final class AccessPathTest implements RunSeed.Reported {
         return roundTrips(deployment, operation);
     }
 
-    private static long roundTrips(Deployment deployment, LongConsumer operation) {
+    private static long roundTrips(TestCluster deployment, LongConsumer operation) {
         return LongStream.range(0, 10).map(number -> {
             long before = deployment.roundTrips();
             operation.accept(number);
@@ -121,7 +123,7 @@ final class AccessPathTest implements RunSeed.Reported {
 
     @Test
     void anEarlyHandleCallsAsSoonAsAnotherHasConnectedTheStream() {
-        Leasehold client = client(Deployment.WRITER);
+        Leasehold client = client(Clusters.WRITER);
         var early = client.map("early", Codec.LONG, Codec.LONG).open();
         client.map("busy", Codec.LONG, Codec.LONG).path(AccessPath.CALLS).open().put(1L, 1L);
         assertThat(roundTrips(key -> early.put(key, key))).isEqualTo(1);
@@ -129,7 +131,7 @@ final class AccessPathTest implements RunSeed.Reported {
 
     @Test
     void manyHandlesThatAreHardlyUsedConnectTheStreamTogether() {
-        Leasehold client = client(Deployment.WRITER);
+        Leasehold client = client(Clusters.WRITER);
         var early = client.map("early", Codec.LONG, Codec.LONG).open();
         for (long map = 0; map < 17; map++) {
             client.map("map" + map, Codec.LONG, Codec.LONG).open().put(1L, 1L);
@@ -139,8 +141,8 @@ final class AccessPathTest implements RunSeed.Reported {
 
     @Test
     void overSharedMemoryAHandleThatOnlyReadsDoesSoOneSidedly() {
-        try (Deployment shared = new Deployment(1, Link.SHARED_MEMORY)) {
-            Session session = shared.connect(Deployment.WRITER);
+        try (TestCluster shared = Clusters.start(1, Link.SHARED_MEMORY)) {
+            Session session = shared.session(Clusters.WRITER);
             var map = Leasehold.on(session).map("map", Codec.LONG, Codec.LONG).open();
             AtomicLong keys = new AtomicLong();
             Await.until(LONG, "insertions take one round trip", () -> roundTrips(shared, _ -> map.put(keys.incrementAndGet(), 1L)) == 1);
@@ -155,7 +157,7 @@ final class AccessPathTest implements RunSeed.Reported {
     void aConditionalCallChangesAnEqualValueWithOtherBytes() {
         Codec<Integer> padded = Codec.of("padded", (value, out) -> out.putInt(value).putLong(paddings.incrementAndGet()),
                 in -> in.getInt());
-        try (var map = client(Deployment.WRITER).map("map", Codec.INT, padded).path(AccessPath.CALLS).open()) {
+        try (var map = client(Clusters.WRITER).map("map", Codec.INT, padded).path(AccessPath.CALLS).open()) {
             map.put(1, 1);
             assertThat(map.replace(1, 2, 3)).isFalse();
             assertThat(map.replace(1, 1, 2)).isTrue();
@@ -168,8 +170,8 @@ final class AccessPathTest implements RunSeed.Reported {
     @Test
     void deliveriesAreCalledToo() throws InterruptedException {
         QueueOptions options = QueueOptions.unbounded().withSlotsPerSegment(4).acknowledged(LONG);
-        try (var called = client(Deployment.WRITER).queue("jobs", Codec.LONG).options(options).path(AccessPath.CALLS).open();
-                var oneSided = client(Deployment.WRITER).queue("jobs", Codec.LONG).options(options).path(AccessPath.ONE_SIDED).open()) {
+        try (var called = client(Clusters.WRITER).queue("jobs", Codec.LONG).options(options).path(AccessPath.CALLS).open();
+                var oneSided = client(Clusters.WRITER).queue("jobs", Codec.LONG).options(options).path(AccessPath.ONE_SIDED).open()) {
             LongStream.range(0, 14).forEach(called::add);
             assertThat(roundTrips(number -> assertThat(called.poll()).isEqualTo(number))).as("a claim and its end").isEqualTo(2);
 
@@ -246,7 +248,7 @@ final class AccessPathTest implements RunSeed.Reported {
     @Test
     void theNodeWorksWithTheCallersRights() {
         try (var writer = map(AccessPath.CALLS);
-                var reader = client(Deployment.READER).map("map", Codec.LONG, Codec.LONG).path(AccessPath.CALLS).open()) {
+                var reader = client(Clusters.READER).map("map", Codec.LONG, Codec.LONG).path(AccessPath.CALLS).open()) {
             writer.put(1L, 2L);
             assertThat(roundTrips(key -> assertThat(reader.get(key)).isEqualTo(key == 1 ? 2L : null))).isEqualTo(1);
             assertThatThrownBy(() -> reader.put(1L, 3L)).isInstanceOf(AccessDeniedException.class);
@@ -259,14 +261,14 @@ final class AccessPathTest implements RunSeed.Reported {
         try (var map = map(AccessPath.CALLS)) {
             map.put(1L, 2L);
         }
-        Await.until(LONG, "all leases have ended", () -> deployment.leases() == 0);
+        Await.until(LONG, "all leases have ended", () -> deployment.sum(NodeCounts::leases) == 0);
     }
 
     @Test
     void aHandleDoesNotFollowItsNameToAnotherMap() {
         try (var stale = map(AccessPath.CALLS)) {
             stale.put(1L, 1L);
-            client(Deployment.WRITER).destroyMap("map");
+            client(Clusters.WRITER).destroyMap("map");
             try (var successor = map(AccessPath.CALLS)) {
                 successor.put(1L, 2L);
                 assertThatThrownBy(() -> stale.remove(1L)).isInstanceOf(NoSuchNameException.class);
@@ -279,7 +281,7 @@ final class AccessPathTest implements RunSeed.Reported {
     void longValuesGoOneSidedly() {
         byte[] large = new byte[100_000];
         byte[] small = {1};
-        try (Leasehold client = client(Deployment.WRITER)) {
+        try (Leasehold client = client(Clusters.WRITER)) {
             var map = client.map("bytes", Codec.INT, Codec.BYTES).path(AccessPath.CALLS).open();
             var queue = client.queue("jobs", Codec.BYTES).path(AccessPath.CALLS).open();
             map.putAll(Map.of(1, large, 2, small));
@@ -293,7 +295,7 @@ final class AccessPathTest implements RunSeed.Reported {
     @Test
     void calledEntriesExpire_andTheJanitorRemovesThem() {
         MapOptions options = MapOptions.defaults().withJanitorPause(Duration.ofMillis(5));
-        try (var map = client(Deployment.WRITER).map("map", Codec.LONG, Codec.LONG).options(options).path(AccessPath.CALLS).open()) {
+        try (var map = client(Clusters.WRITER).map("map", Codec.LONG, Codec.LONG).options(options).path(AccessPath.CALLS).open()) {
             map.put(1L, 1L, Duration.ofMillis(20));
             map.put(2L, 2L, Duration.ofHours(1));
             Await.until(LONG, "the entry has expired", () -> map.get(1L) == null);
@@ -314,9 +316,9 @@ final class AccessPathTest implements RunSeed.Reported {
 
     @Test
     void callsCannotBeForcedWhereTheyDoNotApply() {
-        try (Leasehold client = client(Deployment.WRITER); Deployment cluster = new Deployment(2, Link.TCP)) {
+        try (Leasehold client = client(Clusters.WRITER); TestCluster cluster = Clusters.start(2, Link.TCP)) {
             Stream.<Runnable>of(client.map("near", Codec.INT, Codec.INT).nearCache(NearCache.validated(8)).path(AccessPath.CALLS)::open,
-                    Leasehold.on(cluster.connect(Deployment.WRITER)).map("spread", Codec.INT, Codec.INT).unpartitioned()
+                    Leasehold.on(cluster.session(Clusters.WRITER)).map("spread", Codec.INT, Codec.INT).unpartitioned()
                             .path(AccessPath.CALLS)::open)
                     .forEach(open -> assertThatIllegalArgumentException().isThrownBy(open::run).withMessageContaining("AccessPath.CALLS"));
         }
@@ -326,7 +328,7 @@ final class AccessPathTest implements RunSeed.Reported {
     void theNodeSurvivesRequestsOfRandomBytes() {
         try (var map = map(AccessPath.CALLS)) {
             map.put(1L, 2L);
-            Caller caller = deployment.connect(Deployment.READER).openHeap("map").caller().orElseThrow();
+            Caller caller = deployment.session(Clusters.READER).openHeap("map").caller().orElseThrow();
             byte[] open = Bytes.concat(new byte[] {StructureCalls.VERSION, StructureCalls.OPEN},
                     StructureCalls.describe(StructureCalls.MAP, Codec.LONG, Codec.LONG));
             long service = ByteBuffer.wrap(caller.callAndWait(StructureCalls.PROVIDER, open, false, LONG)).getLong(1);

@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import com.google.common.collect.Maps;
-import io.leasehold.lease.SessionOptions;
-import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
@@ -76,7 +75,7 @@ final class CacheInvalidationTest implements RunSeed.Reported {
             });
 
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     private static CacheBuilder<Integer, Long> versions(Leasehold client) {
         return client.cache("c", Codec.INT, Codec.LONG).timeout(LONG);
@@ -85,7 +84,7 @@ final class CacheInvalidationTest implements RunSeed.Reported {
     @ParameterizedTest
     @CsvSource({"1, TCP", "2, SHARED_MEMORY"})
     void eachWayEndsALoad_andEmptiesTheNearCache(int nodes, Link link) {
-        cluster.sessions = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link));
+        cluster.over(link);
         int[] numbers = IntStream.range(0, nodes).toArray();
         cluster.start(numbers);
         var cache = versions(cluster.client(numbers)).nearCache(NearCache.within(Duration.ofDays(1), 100)).open();

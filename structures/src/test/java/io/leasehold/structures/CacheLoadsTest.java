@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.entry;
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,12 +39,12 @@ final class CacheLoadsTest {
 
     private final AtomicLong skippedNanos = new AtomicLong();
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
     private Leasehold client;
 
     @BeforeEach
     void start() {
-        cluster.options = cluster.options.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get());
+        cluster.options(usual -> usual.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get()));
         cluster.start(0);
         client = cluster.client(0);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.entry;
 
 import com.google.common.collect.Maps;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ final class CacheSettingsTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     private static CacheBuilder<Integer, Integer> numbers(Leasehold client) {
         return client.cache("c", Codec.INT, Codec.INT).timeout(LONG);
@@ -40,9 +41,9 @@ final class CacheSettingsTest {
     @ParameterizedTest
     @CsvSource({"1, SHARED_MEMORY", "3, TCP"})
     void aWriterSetsWhatItStates_andRunningHandlesGoOn(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link); Leasehold old = Leasehold.on(deployment.connect(Deployment.WRITER));
-                Leasehold next = Leasehold.on(deployment.connect(Deployment.WRITER));
-                Leasehold reader = Leasehold.on(deployment.connect(Deployment.READER))) {
+        try (TestCluster deployment = Clusters.start(nodes, link); Leasehold old = Leasehold.on(deployment.session(Clusters.WRITER));
+                Leasehold next = Leasehold.on(deployment.session(Clusters.WRITER));
+                Leasehold reader = Leasehold.on(deployment.session(Clusters.READER))) {
             var running = numbers(old).maximumSize(600).open();
             assertThat(sizeAfterFilling(running)).isEqualTo(600);
 

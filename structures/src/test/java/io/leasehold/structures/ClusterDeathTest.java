@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.Cluster;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeMain;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.NodeUsage;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.MemcachedConf;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.memory.HeapEvents;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
@@ -18,6 +20,7 @@ import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Memcached;
+import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,25 +50,18 @@ final class ClusterDeathTest {
     @TempDir
     private Path folder;
     private final String id = "test " + UUID.randomUUID();
-    private final Process[] nodes = new Process[NODES];
+    private final TestCluster nodes = TestCluster.inMemory(NODES).memory(64 << 20);
     private Memcached memcached;
-    private Path conf;
     private Cluster cluster;
 
     @BeforeEach
     void start() throws IOException {
         memcached = Memcached.start();
-        conf = Files.writeString(folder.resolve("memcached.conf"), memcached.host() + "\n" + memcached.port() + "\n");
-        for (int i = 0; i < NODES; i++) {
-            nodes[i] = startNode(i);
-        }
+        Path conf = Files.writeString(folder.resolve("memcached.conf"), memcached.host() + "\n" + memcached.port() + "\n");
+        nodes.inProcesses(_ -> Jvm.of(NodeMain.class).shortLived().options("-Xmx128m").arguments(List.of("--conf", conf, "--cluster", id)))
+                .startAll();
         cluster = Cluster.watch(new MemcachedConf(memcached.host(), memcached.port()), id, Duration.ofSeconds(10));
         cluster.await(NODES, PATIENCE);
-    }
-
-    private Process startNode(int number) throws IOException {
-        return Jvm.of("io.leasehold.lease.NodeMain").shortLived().options("-Xmx128m")
-                .arguments(List.of("--memory", "64m", "--conf", conf, "--cluster", id, "--node", number, "--until-stdin-closes")).start();
     }
 
     @AfterEach
@@ -73,11 +69,7 @@ final class ClusterDeathTest {
         if (cluster != null) {
             cluster.close();
         }
-        for (Process node : nodes) {
-            if (node != null) {
-                node.destroyForcibly();
-            }
-        }
+        nodes.close();
         memcached.close();
     }
 
@@ -89,13 +81,9 @@ final class ClusterDeathTest {
         return session.usage().stream().filter(usage -> usage.heapBytes() > 30_000).map(NodeUsage::node).toList();
     }
 
-    private void kill(int node) throws InterruptedException {
-        nodes[node].destroyForcibly().waitFor();
-    }
-
-    private void restart(int node) throws IOException {
+    private void restart(int node) {
         long epoch = cluster.member(node).epoch();
-        nodes[node] = startNode(node);
+        nodes.node(node).moveTo(Ports.unused()).start();
         Await.until(PATIENCE, "node " + node + " is back",
                 () -> cluster.member(node).epoch() != epoch && !cluster.member(node).isSuspect());
     }
@@ -152,7 +140,7 @@ final class ClusterDeathTest {
             int root = rootNode(session);
             // Neither the root nor the catalogue.
             int victim = root == 0 ? 1 : 3 - root;
-            kill(victim);
+            nodes.kill(victim);
             TreeSet<Long> left = reachable(map);
             assertThat(left).as("keys on living nodes").hasSizeBetween((int) KEYS / 4, (int) KEYS * 9 / 10);
             for (long key : left.headSet(100L)) {
@@ -186,7 +174,7 @@ final class ClusterDeathTest {
                 map.put(key, "value " + key);
             }
             root = rootNode(session);
-            kill(root);
+            nodes.kill(root);
             assertThat(reachable(map)).as("with the directory that this client has").hasSizeBetween(1, (int) KEYS - 1);
             assertThatThrownBy(map::mappingCount).isInstanceOf(NodeUnavailableException.class);
         }
@@ -207,12 +195,12 @@ final class ClusterDeathTest {
         try (Session session = session(); RemoteQueue<Long> producer = RemoteQueue.open(session, "q", Codec.LONG, options);
                 RemoteQueue<Long> queue = OnMemory.queue(memory(session, "q", LeaseTerms.PASSING), "q", Codec.LONG, options, true)) {
             int root = session.openHeap("q", 0).root().node();
-            Deployment.fillHalf(session, root);
+            Clusters.fillHalf(session, root);
             for (long i = 0; i < 600; i++) {
                 producer.add(i);
             }
             int victim = root == 0 ? 1 : 3 - root;
-            kill(victim);
+            nodes.kill(victim);
             List<Long> taken = new ArrayList<>();
             assertThatThrownBy(() -> {
                 while (true) {

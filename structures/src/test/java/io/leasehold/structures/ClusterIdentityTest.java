@@ -9,9 +9,12 @@ import io.leasehold.lease.Cluster;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,13 +39,13 @@ final class ClusterIdentityTest {
     private static final Duration SOME_ATTEMPTS = Duration.ofMillis(1500);
 
     @AutoClose
-    private final ChangingCluster own = new ChangingCluster();
+    private final TestCluster own = TestCluster.inMemory(0);
     @AutoClose
-    private final ChangingCluster other = new ChangingCluster();
+    private final TestCluster other = TestCluster.inMemory(0);
 
     @BeforeEach
     void useTcp() {
-        own.sessions = own.sessions.withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        own.over(Link.TCP);
     }
 
     private static Map<Integer, String> entries(String value) {
@@ -53,7 +56,7 @@ final class ClusterIdentityTest {
         return client.map("m", Codec.INT, Codec.UTF_8).partitions(3).timeout(Duration.ofSeconds(2)).open();
     }
 
-    private static void found(ChangingCluster cluster, String value, int... numbers) {
+    private static void found(TestCluster cluster, String value, int... numbers) {
         cluster.start(numbers);
         cluster.operator(numbers).rebalance();
         map(cluster.client(numbers)).putAll(entries(value));
@@ -73,7 +76,7 @@ final class ClusterIdentityTest {
         Leasehold running = own.client(0, 1, 2);
         map(running).putAll(entries("own"));
         own.stop(0);
-        other.ports.put(0, own.ports.get(0));
+        other.node(0).moveTo(own.node(0).port());
         found(other, "other", 0, 1, 2, 3);
 
         for (Leasehold client : List.of(own.client(0, 1, 2), own.client(2, 1, 0))) {
@@ -97,7 +100,7 @@ final class ClusterIdentityTest {
         own.start(0, 1, 2);
         map(own.client(0, 1, 2)).putAll(entries("own"));
         own.stop(0);
-        other.ports.put(0, own.ports.get(0));
+        other.node(0).moveTo(own.node(0).port());
         if (hasId) {
             found(other, "other", 0, 1, 2, 3);
             Stream.of(1, 2, 3).forEach(other::stop);
@@ -119,7 +122,8 @@ final class ClusterIdentityTest {
         found(own, "own", 0, 1);
         found(other, "other", 0, 1, 2);
         own.start(3);
-        assertThatThrownBy(() -> Session.connect(Cluster.parse(own.list(0) + "," + other.list(1)), own.sessions).close())
+        SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        assertThatThrownBy(() -> Session.connect(Cluster.parse(own.list(0) + "," + other.list(1)), tcp).close())
                 .isInstanceOf(NodeUnavailableException.class).hasMessageContainingAll("different clusters", own.list(0), other.list(1));
 
         Partitions operator = own.operator(own.list(0, 1, 3) + "," + other.list(2));
@@ -129,7 +133,7 @@ final class ClusterIdentityTest {
         }
         assertThat(own.client(0, 1).session().nodes()).containsExactly(0, 1);
         assertThat(Map.copyOf(map(other.client(0, 1)))).isEqualTo(entries("other"));
-        assertThat(other.partitions()).containsExactly(1L, 1L, 1L);
+        assertThat(Clusters.partitions(other)).containsExactly(1L, 1L, 1L);
     }
 
     @Test
@@ -138,7 +142,7 @@ final class ClusterIdentityTest {
         own.client(0, 1, 2).session().openOrCreate("page", 64, Placement.on(1));
         Relay silent = own.relay(0);
         silent.hold();
-        own.sessions = own.sessions.withTimeouts(Duration.ofHours(1), Duration.ofHours(1));
+        own.clients(usual -> usual.withTimeouts(Duration.ofHours(1), Duration.ofHours(1)));
         try {
             for (int start = 0; start < 3; start++) {
                 assertThat(own.client(silent.address() + "," + own.list(1, 2)).session().open("page").lengthBytes()).isEqualTo(64);
@@ -154,7 +158,7 @@ final class ClusterIdentityTest {
         own.client(0, 1, 2).session().openOrCreate("page", 64, Placement.on(2));
         own.stop(0);
         own.stop(1);
-        own.ports.remove(1);
+        own.node(1).moveTo(Ports.unused());
         own.start(0, 1, 3, 4);
         own.operator(0, 1, 2, 3, 4).rebalance();
         assertThat(own.client(3, 4).session().open("page").address().node()).isEqualTo(2);
@@ -205,7 +209,7 @@ final class ClusterIdentityTest {
         own.start(0, 1, 2);
         own.operator(0, 1, 2, 3).rebalance();
         map(own.client(0, 1, 2)).putAll(entries("after"));
-        assertThat(own.progress).anyMatch(line -> line.startsWith("node 3 holds parts of") && line.contains("page"));
+        assertThat(own.progress()).anyMatch(line -> line.startsWith("node 3 holds parts of") && line.contains("page"));
         assertThat(Map.copyOf(map(own.client(3)))).isEqualTo(entries("after"));
     }
 
@@ -216,8 +220,8 @@ final class ClusterIdentityTest {
         assertThat(map(running)).hasSize(60);
         for (int node = 0; node < 2; node++) {
             own.stop(node);
-            other.ports.put(node, own.ports.get(node));
-            other.advertised.put(node, other.relay(node));
+            other.node(node).moveTo(own.node(node).port());
+            other.node(node).advertiseRelay();
         }
         found(other, "other", 0, 1);
         Await.until(PATIENCE, "the running client to leave", () -> !reaches(running, 0) && !reaches(running, 1));
@@ -230,7 +234,7 @@ final class ClusterIdentityTest {
         Stream.of(own.operator(0, 1, 2, 3), own.operator(3, 2, 1, 0), own.operator(1, 0, 3, 2))
                 .map(operator -> CompletableFuture.runAsync(operator::rebalance, Thread::startVirtualThread)).toList()
                 .forEach(CompletableFuture::join);
-        assertThat(own.nodes.keySet().stream().map(node -> own.client(node).session().cluster().roster().cluster()).distinct())
+        assertThat(own.started().stream().map(node -> own.client(node.number()).session().cluster().roster().cluster()).distinct())
                 .singleElement().isNotEqualTo(0L);
     }
 
@@ -243,7 +247,7 @@ final class ClusterIdentityTest {
         operator.rebalance();
         operator.drain(2, false);
         tunnels.forEach(Relay::close);
-        assertThat(own.partitions()).containsExactly(1L, 1L, 0L, 1L);
+        assertThat(Clusters.partitions(own)).containsExactly(1L, 1L, 0L, 1L);
         assertThat(Map.copyOf(map(own.client(0, 1)))).isEqualTo(entries("own"));
     }
 
@@ -255,7 +259,9 @@ final class ClusterIdentityTest {
         assertThat(map(running)).hasSize(60);
         own.stop(1);
         own.stop(2);
-        own.ports.put(1, own.ports.put(2, own.ports.get(1)));
+        int first = own.node(1).port();
+        own.node(1).moveTo(own.node(2).port());
+        own.node(2).moveTo(first);
         own.start(1, 2);
         own.operator(list).rebalance();
 
@@ -266,8 +272,7 @@ final class ClusterIdentityTest {
 
     @Test
     void aStrangerAtADrainedNodesAddressDoesNotWinAClientThatIsCutOff() throws IOException {
-        Relay toOne = own.relay(1);
-        own.advertised.put(1, toOne);
+        Relay toOne = own.node(1).advertiseRelay();
         own.start(0, 1);
         own.operator(0, 1).rebalance();
         Leasehold client = own.client(own.list(0) + "," + toOne.address());
@@ -276,7 +281,7 @@ final class ClusterIdentityTest {
         own.stop(0);
         client.session().roster().refresh();
         long cluster = client.session().roster().cluster();
-        other.ports.put(0, own.ports.get(0));
+        other.node(0).moveTo(own.node(0).port());
         found(other, "other", 0, 1);
 
         toOne.cut();

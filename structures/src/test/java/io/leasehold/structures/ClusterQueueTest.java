@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.memory.Memory;
@@ -39,8 +41,8 @@ final class ClusterQueueTest {
     private static final int SLOTS = 16;
     private static final QueueOptions OPTIONS = QueueOptions.unbounded().withSlotsPerSegment(SLOTS).withTimeout(LONG);
 
-    private final Deployment deployment = new Deployment(3, Link.TCP, NodeOptions.ofMemory(NODE_BYTES));
-    private final Session session = deployment.connect(Deployment.WRITER);
+    private final TestCluster deployment = Clusters.start(3, Link.TCP, NodeOptions.ofMemory(NODE_BYTES));
+    private final Session session = deployment.session(Clusters.WRITER);
     private final Leasehold client = Leasehold.on(session);
 
     @AfterEach
@@ -127,14 +129,14 @@ final class ClusterQueueTest {
     @Test
     void callsDoNotKeepASessionFromGoingIdle() {
         session.close();
-        deployment.cluster().setIdleTimeout(Duration.ofMillis(10));
-        Leasehold idling = Leasehold.on(deployment.connect(Deployment.WRITER));
+        deployment.view().setIdleTimeout(Duration.ofMillis(10));
+        Leasehold idling = Leasehold.on(deployment.session(Clusters.WRITER));
         for (int i = 1; i <= 2; i++) {
             try (var queue = idling.queue("queue", Codec.INT).path(AccessPath.CALLS).open()) {
                 queue.add(i);
                 assertThat(queue).hasSize(i);
             }
-            Await.until(LONG, "no session is left", () -> deployment.sessionsAtNodes() == 0);
+            Await.until(LONG, "no session is left", () -> deployment.sum(NodeCounts::sessions) == 0);
         }
     }
 
@@ -146,10 +148,10 @@ final class ClusterQueueTest {
         AtomicInteger numbers = new AtomicInteger();
         int paths = AccessPath.values().length;
         client.queue("queue", Codec.INT).options(OPTIONS).open();
-        Deployment.fillHalf(session, rootNode());
+        Clusters.fillHalf(session, rootNode());
         List<Callable<Object>> workers = IntStream.range(0, paths).mapToObj(producer -> {
             AccessPath path = List.of(AccessPath.values()).get(producer);
-            var queue = Leasehold.on(deployment.connect(Deployment.WRITER)).queue("queue", Codec.INT).options(OPTIONS).path(path).open();
+            var queue = Leasehold.on(deployment.session(Clusters.WRITER)).queue("queue", Codec.INT).options(OPTIONS).path(path).open();
             return Executors.callable(() -> {
                 int[] last = new int[paths];
                 for (int round = 0; round < rounds; round++) {

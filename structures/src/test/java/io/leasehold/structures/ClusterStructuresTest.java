@@ -110,7 +110,7 @@ final class ClusterStructuresTest {
         List<String> expected = new ArrayList<>();
         try (RemoteQueue<String> queue = RemoteQueue.open(session, "q", Codec.UTF_8, options);
                 RemoteQueue<String> other = RemoteQueue.open(session(), "q", Codec.UTF_8, options)) {
-            Deployment.fillHalf(session, session.openHeap("q").root().node());
+            Clusters.fillHalf(session, session.openHeap("q").root().node());
             for (int i = 0; i < 1_000; i++) {
                 (i % 2 == 0 ? queue : other).add("element " + i);
                 expected.add("element " + i);
@@ -188,7 +188,7 @@ final class ClusterStructuresTest {
                 crew.join(Session.connect(cluster, SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link))));
             }
             Session ballast = session();
-            Deployment.fillHalf(ballast, ballast.openHeap(HammerClient.QUEUE_NAME).root().node());
+            Clusters.fillHalf(ballast, ballast.openHeap(HammerClient.QUEUE_NAME).root().node());
             crew.work(4, 500, HammerClient.after(Duration.ofSeconds(Long.getLong("leasehold.cluster.seconds", Tier.of(1, 5)))));
             // Handles that are idle or closed give their chunks back.
             assertThat(heapBytes()).allSatisfy(bytes -> assertThat(bytes).as("seed %d", seed).isGreaterThan(20_000));

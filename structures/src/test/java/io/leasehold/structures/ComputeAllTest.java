@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Maps;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,10 +22,10 @@ final class ComputeAllTest {
     private static final List<Integer> KEYS = IntStream.range(0, 300).boxed().toList();
 
     @ParameterizedTest
-    @MethodSource("io.leasehold.structures.Deployment#shapes")
+    @MethodSource("io.leasehold.structures.Clusters#shapes")
     void eachComputeOfTwoClientsCountsOnce(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            List<RemoteHashMap<Integer, Integer>> maps = Stream.generate(() -> RemoteHashMap.open(deployment.connect(Deployment.WRITER),
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            List<RemoteHashMap<Integer, Integer>> maps = Stream.generate(() -> RemoteHashMap.open(deployment.session(Clusters.WRITER),
                     "map", Codec.INT, Codec.INT, MapWorld.OPTIONS)).limit(2).toList();
             List<Integer> twice = Stream.concat(KEYS.stream(), KEYS.stream()).sorted().toList();
 

@@ -1,14 +1,16 @@
 package io.leasehold.structures;
 
-import static io.leasehold.structures.Deployment.WRITER;
+import static io.leasehold.structures.Clusters.WRITER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.memory.Memories;
@@ -55,9 +57,9 @@ final class DestroyedStructuresTest {
                 map -> () -> map.set(1, 7), map -> () -> map.put(-1, 7), map -> () -> map.remove(1), map -> map::size, map -> map::clear,
                 map -> () -> map.putAll(ENTRIES), map -> () -> map.getAll(ENTRIES.keySet()),
                 map -> begun(map.keySet().iterator())::remove, map -> rest(begun(map.values().iterator())));
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            Session stale = deployment.connect(WRITER);
-            Session owner = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            Session stale = deployment.session(WRITER);
+            Session owner = deployment.session(WRITER);
             map(owner, options).putAll(ENTRIES, LONG);
             List<ThrowingCallable> calls = uses.stream().map(use -> {
                 RemoteHashMap<Integer, Integer> map = map(stale, cached);
@@ -73,7 +75,7 @@ final class DestroyedStructuresTest {
             calls.forEach(DestroyedStructuresTest::assertDestroyed);
             assertThat(new HashMap<>(successor)).isEqualTo(ENTRIES).hasSize(successor.size());
             RemoteHashMap.destroy(owner, "it");
-            assertThat(deployment.heapBytes()).isZero();
+            assertThat(deployment.sum(NodeCounts::heapBytes)).isZero();
         }
     }
 
@@ -95,9 +97,9 @@ final class DestroyedStructuresTest {
                 queue -> queue.receive(true)::release, queue -> queue.receive(true)::renew, queue -> begun(queue.iterator())::remove,
                 queue -> rest(begun(queue.iterator())));
         List<Integer> elements = IntStream.range(0, 100).boxed().toList();
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            Session stale = deployment.connect(WRITER);
-            Session owner = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            Session stale = deployment.session(WRITER);
+            Session owner = deployment.session(WRITER);
             RemoteQueue.open(owner, "it", Codec.INT, options).addAll(elements);
             List<ThrowingCallable> calls = uses.stream().map(use -> {
                 RemoteQueue<Integer> queue = RemoteQueue.open(stale, "it", Codec.INT, options);
@@ -112,15 +114,15 @@ final class DestroyedStructuresTest {
             calls.forEach(DestroyedStructuresTest::assertDestroyed);
             assertThat(successor).containsExactlyElementsOf(elements);
             RemoteQueue.destroy(owner, "it");
-            assertThat(deployment.heapBytes()).isZero();
+            assertThat(deployment.sum(NodeCounts::heapBytes)).isZero();
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {64, 100_032})
     void noBlockLiesAtOffsetZero_afterTheFirstAllocationWasFreed(int blockBytes) {
-        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
-            Session session = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(1, Link.LOCAL)) {
+            Session session = deployment.session(WRITER);
             assertThat(session.openOrCreate("first", 1 << 20).address().offset()).isZero();
             LeasedMemory memory = Memories.open(session, "it", 64, Protection.STRUCTURE, LeaseTerms.DEFAULT);
             session.allocate(session.report().memory().freeBytes());
@@ -133,8 +135,8 @@ final class DestroyedStructuresTest {
     @Test
     void aJanitorStops() {
         MapOptions options = MapOptions.defaults();
-        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
-            Session session = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(1, Link.LOCAL)) {
+            Session session = deployment.session(WRITER);
             BooleanSupplier isTicking = JanitorScheduleTest.quickTimer(
                     Memories.open(session, "it", MapRoot.bytes(options.maxDepth()), Protection.STRUCTURE, LeaseTerms.DEFAULT));
             assertThat(isTicking.getAsBoolean()).isTrue();
@@ -147,11 +149,11 @@ final class DestroyedStructuresTest {
 
     @Test
     void aWaitingConsumerFails() {
-        try (Deployment deployment = new Deployment(1, Link.TCP);
-                RemoteQueue<Integer> queue = RemoteQueue.open(deployment.connect(WRITER), "it", Codec.INT)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP);
+                RemoteQueue<Integer> queue = RemoteQueue.open(deployment.session(WRITER), "it", Codec.INT)) {
             CompletableFuture<Integer> waiting = queue.async().take();
 
-            RemoteQueue.destroy(deployment.connect(WRITER), "it");
+            RemoteQueue.destroy(deployment.session(WRITER), "it");
 
             assertThatThrownBy(waiting::join).hasCauseInstanceOf(NoSuchNameException.class);
         }
@@ -160,8 +162,8 @@ final class DestroyedStructuresTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void aNearCacheServesNothing_onceItsHandleHasFailed(int nodes) {
-        try (Deployment deployment = new Deployment(nodes, Link.LOCAL)) {
-            Session session = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, Link.LOCAL)) {
+            Session session = deployment.session(WRITER);
             RemoteHashMap<Integer, Integer> map = map(session, MapOptions.defaults().withNearCache(new NearCache.Within(LONG, 8)));
             map.put(1, 1);
             assertThat(map.get(1)).isEqualTo(1);
@@ -176,8 +178,8 @@ final class DestroyedStructuresTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void destroyRefusesTheOtherKind(int nodes) {
-        try (Deployment deployment = new Deployment(nodes, Link.LOCAL)) {
-            Session session = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, Link.LOCAL)) {
+            Session session = deployment.session(WRITER);
             map(session, MapOptions.defaults()).put(1, 2);
             RemoteQueue.open(session, "jobs", Codec.INT).add(3);
 

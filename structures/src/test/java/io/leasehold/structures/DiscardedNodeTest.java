@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
@@ -30,15 +31,15 @@ final class DiscardedNodeTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(3);
 
     @BeforeEach
     void start() throws IOException {
-        cluster.sessions = cluster.sessions.withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        cluster.over(Link.TCP);
         for (int node = 0; node < 3; node++) {
-            cluster.advertised.put(node, cluster.relay(node));
+            cluster.node(node).advertiseRelay();
         }
-        cluster.advertised.values().forEach(Relay::cut);
+        cluster.nodes().forEach(TestNode::cut);
         cluster.start(0, 1, 2);
     }
 
@@ -51,9 +52,9 @@ final class DiscardedNodeTest {
     }
 
     private void rebalance() {
-        cluster.advertised.values().forEach(Relay::restore);
-        cluster.operator(cluster.advertised.values().stream().map(Relay::address).collect(Collectors.joining(","))).rebalance();
-        cluster.advertised.values().forEach(Relay::cut);
+        cluster.nodes().forEach(TestNode::heal);
+        cluster.operator(cluster.list()).rebalance();
+        cluster.nodes().forEach(TestNode::cut);
     }
 
     private void found() {
@@ -87,7 +88,7 @@ final class DiscardedNodeTest {
         assertThat(Map.copyOf(map(steady))).isEqualTo(entries("newer 5"));
 
         cluster.operator(0, 1, 2).rebalance();
-        assertThat(cluster.progress).anyMatch(line -> line.startsWith("node 0") && line.endsWith("after a restart"));
+        assertThat(cluster.progress()).anyMatch(line -> line.startsWith("node 0") && line.endsWith("after a restart"));
         // A client compares the rosters when it opens a name.
         Leasehold last = cluster.client(0, 1, 2);
         assertThat(map(last).values()).containsOnly("newer 5");
@@ -132,16 +133,16 @@ final class DiscardedNodeTest {
         found();
         Session direct = cluster.client(0).session();
         discard();
-        try (ChangingCluster elsewhere = new ChangingCluster()) {
+        try (TestCluster elsewhere = TestCluster.inMemory(0)) {
             if (isReplaced) {
                 elsewhere.start(0);
                 cluster.operator(elsewhere.list(0) + "," + cluster.list(1, 2)).rebalance();
                 Leasehold late = cluster.client(0, 1, 2);
-                assertThat(late.session().on(0).epoch()).isEqualTo(elsewhere.nodes.get(0).epoch());
+                assertThat(late.session().on(0).epoch()).isEqualTo(elsewhere.node(0).embedded().epoch());
                 assertThat(Map.copyOf(map(late))).isEqualTo(entries("new"));
             }
             assertThat(direct.names()).isNotEmpty();
-            cluster.advertised.values().forEach(Relay::restore);
+            cluster.nodes().forEach(TestNode::heal);
             Await.until(PATIENCE, "the node to drop its part", () -> direct.names().isEmpty());
             for (String name : List.of("catalogue/heap/m", "lock/l@123456789abc", "page@123456789abc")) {
                 assertThatThrownBy(() -> direct.openOrCreate(name, 128)).isInstanceOf(NodeUnavailableException.class);

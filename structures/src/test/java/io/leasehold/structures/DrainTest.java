@@ -10,6 +10,7 @@ import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.HeapSeal;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.map.partitioned.Cell;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
 import io.leasehold.structures.internal.client.map.partitioned.TableImage;
@@ -36,7 +37,7 @@ final class DrainTest {
     private static final Map<Integer, Integer> ENTRIES = IntStream.range(0, 200).boxed().collect(Collectors.toMap(key -> key, key -> key));
 
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     /// Ends a command as SIGKILL does, without any clean-up.
     private static final class Killed extends Error {
@@ -118,7 +119,7 @@ final class DrainTest {
         fill(0, 1, 2);
         cluster.start(3, 4, 5);
         Session operator = cluster.client(0, 1, 2, 3, 4, 5).session();
-        operator.roster().admitAll(true, cluster.progress::add);
+        operator.roster().admitAll(true, cluster.progress()::add);
         Stream.of(0, 1, 2).forEach(operator.roster()::retire);
         assertWhole(0, 1, 2);
     }
@@ -155,7 +156,7 @@ final class DrainTest {
         fill(0, 1, 2);
         kill(1, 0, 1, 2);
         cluster.operator(0, 1, 2).rebalance();
-        assertThat(cluster.progress).anyMatch(line -> line.startsWith("node 1 is being drained"));
+        assertThat(cluster.progress()).anyMatch(line -> line.startsWith("node 1 is being drained"));
         cluster.operator(0, 1, 2).drain(1, false);
         cluster.stop(1);
         cluster.operator(0, 1, 2).drain(1, false);
@@ -182,7 +183,7 @@ final class DrainTest {
                 throw new CancellationException();
             }, 0, 1, 2, 3).drain(3, false)).isInstanceOf(CancellationException.class);
             cluster.operator(0, 1, 2, 3).rebalance();
-            assertThat(cluster.partitions()).containsExactly(2L, 2L, 2L, 2L);
+            assertThat(Clusters.partitions(cluster)).containsExactly(2L, 2L, 2L, 2L);
         }, 0, 1, 2, 3).drain(3, false);
         cluster.stop(3);
         assertWhole(0, 1);

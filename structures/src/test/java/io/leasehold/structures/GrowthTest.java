@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.HashMap;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 final class GrowthTest {
     private static final MapOptions SMALL = MapOptions.defaults().withGroupsPerSubtable(2);
 
-    private final Deployment deployment = new Deployment(1, Link.LOCAL);
+    private final TestCluster deployment = Clusters.start(1, Link.LOCAL);
 
     @AfterEach
     void close() {
@@ -36,7 +37,7 @@ final class GrowthTest {
     }
 
     private RemoteHashMap<Long, Long> map(MapOptions options) {
-        return Leasehold.on(deployment.connect(Deployment.WRITER)).map("map", Codec.LONG, Codec.LONG).options(options).open();
+        return Leasehold.on(deployment.session(Clusters.WRITER)).map("map", Codec.LONG, Codec.LONG).options(options).open();
     }
 
     private static Map<Long, Long> entries(long first, long end) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +33,8 @@ final class HotKeysTest {
     private static final int THREADS = 12;
     private static final int EACH = Tier.of(100, 3_000);
 
-    private static RemoteHashMap<String, Long> map(Deployment deployment) {
-        return RemoteHashMap.open(deployment.connect(Deployment.WRITER), "map", Codec.UTF_8, Codec.LONG,
+    private static RemoteHashMap<String, Long> map(TestCluster deployment) {
+        return RemoteHashMap.open(deployment.session(Clusters.WRITER), "map", Codec.UTF_8, Codec.LONG,
                 MapOptions.defaults().withTimeout(Duration.ofSeconds(60)));
     }
 
@@ -51,9 +52,9 @@ final class HotKeysTest {
     }
 
     @ParameterizedTest
-    @MethodSource("io.leasehold.structures.Deployment#shapes")
+    @MethodSource("io.leasehold.structures.Clusters#shapes")
     void eachMergeOfTwoClientsCountsOnce_andRunsOnItsCallersThread(int nodes, Link link) throws Exception {
-        try (Deployment deployment = new Deployment(nodes, link); var first = map(deployment); var second = map(deployment)) {
+        try (TestCluster deployment = Clusters.start(nodes, link); var first = map(deployment); var second = map(deployment)) {
             Set<Thread> foreign = ConcurrentHashMap.newKeySet();
             List<Long> counts = inThreads(number -> {
                 Thread caller = Thread.currentThread();
@@ -71,7 +72,7 @@ final class HotKeysTest {
 
     @Test
     void updatesShareWrites() throws Exception {
-        try (Deployment deployment = new Deployment(1, Link.TCP); var map = map(deployment)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP); var map = map(deployment)) {
             long before = deployment.roundTrips();
 
             inThreads(_ -> map.merge(KEY, 1L, Long::sum));
@@ -83,7 +84,7 @@ final class HotKeysTest {
 
     @Test
     void groupsInsertAndRemove_besideOtherWriters() throws Exception {
-        try (Deployment deployment = new Deployment(1, Link.TCP); var map = map(deployment)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP); var map = map(deployment)) {
             // Each compute adds one, and pays five out when the entry has as many. One thread takes out whatever is there.
             List<Long> paid = inThreads(number -> {
                 if (number == 0) {
@@ -99,7 +100,7 @@ final class HotKeysTest {
 
     @Test
     void aFunctionThatThrowsFailsOnlyItsOwnCall() throws Exception {
-        try (Deployment deployment = new Deployment(1, Link.TCP); var map = map(deployment)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP); var map = map(deployment)) {
             map.put(KEY, 0L);
             inThreads(number -> number > 0 ? map.merge(KEY, 1L, Long::sum)
                     : assertThatThrownBy(() -> map.merge(KEY, 0L, Math::floorDiv)).isInstanceOf(ArithmeticException.class));
@@ -109,7 +110,7 @@ final class HotKeysTest {
 
     @Test
     void aFunctionMayWaitForAnotherUpdateOfItsKey() {
-        try (Deployment deployment = new Deployment(1, Link.TCP); var map = map(deployment)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP); var map = map(deployment)) {
             map.put(KEY, 1L);
             assertThat(map.compute(KEY, (_, count) -> {
                 if (count == 1) {

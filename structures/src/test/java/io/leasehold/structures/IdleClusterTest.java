@@ -2,8 +2,10 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
@@ -28,7 +30,7 @@ final class IdleClusterTest {
     private static final int ENTRIES = 400;
     private static final MapOptions SPREAD = MapOptions.defaults().withGroupsPerSubtable(2).withJanitorPause(Duration.ofMillis(10));
 
-    private final Deployment deployment = new Deployment(NODES, Link.LOCAL);
+    private final TestCluster deployment = Clusters.start(NODES, Link.LOCAL);
 
     @AfterEach
     void stop() {
@@ -36,8 +38,8 @@ final class IdleClusterTest {
     }
 
     private Session connect(Duration idleTimeout) {
-        deployment.cluster().setIdleTimeout(idleTimeout);
-        return deployment.connect(Deployment.WRITER);
+        deployment.view().setIdleTimeout(idleTimeout);
+        return deployment.session(Clusters.WRITER);
     }
 
     private static RemoteHashMap<Long, Long> open(Session session, MapOptions options) {
@@ -45,7 +47,7 @@ final class IdleClusterTest {
     }
 
     private void awaitSessions(int count) {
-        Await.until(WAIT, "the nodes have " + count + " sessions", () -> deployment.sessionsAtNodes() == count);
+        Await.until(WAIT, "the nodes have " + count + " sessions", () -> deployment.sum(NodeCounts::sessions) == count);
     }
 
     @Test
@@ -53,7 +55,7 @@ final class IdleClusterTest {
     void anIdleMapKeepsOneNodeThoughItsJanitorTicks_andGoesOn() {
         try (RemoteHashMap<Long, Long> map = open(connect(Duration.ofSeconds(1)), SPREAD)) {
             LongStream.range(0, ENTRIES).forEach(key -> map.put(key, key));
-            assertThat(deployment.sessionsAtNodes()).isEqualTo(NODES);
+            assertThat(deployment.sum(NodeCounts::sessions)).isEqualTo(NODES);
 
             awaitSessions(1);
 
@@ -70,7 +72,7 @@ final class IdleClusterTest {
         MapOptions expiring = SPREAD.withTimeToLive(Duration.ofHours(1)).withJanitorPause(Duration.ofSeconds(2));
         try (RemoteHashMap<Long, Long> map = open(connect(Duration.ofMillis(10)), expiring)) {
             LongStream.range(0, ENTRIES).forEach(key -> map.put(key, key));
-            assertThat(deployment.sessionsAtNodes()).isEqualTo(NODES);
+            assertThat(deployment.sum(NodeCounts::sessions)).isEqualTo(NODES);
 
             awaitSessions(1);
 
@@ -87,7 +89,7 @@ final class IdleClusterTest {
             List<Future<Long>> workers = IntStream.range(0, 4).mapToObj(seed -> threads.submit(() -> {
                 SplittableRandom random = new SplittableRandom(seed);
                 long done = 0;
-                while (deployment.sessionsBegun() < resumptions) {
+                while (Clusters.sessionsBegun(deployment) < resumptions) {
                     try (RemoteHashMap<Long, Long> map = open(session, SPREAD)) {
                         for (int i = 0; i < 5; i++, done++) {
                             map.merge(random.nextLong(ENTRIES), 1L, Long::sum);

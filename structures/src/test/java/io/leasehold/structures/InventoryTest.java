@@ -9,6 +9,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteHashMap.Scanned;
 import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.testkit.Await;
@@ -27,17 +28,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// What a tool needs in order to show and copy structures that it does not know.
 @Timeout(120)
 final class InventoryTest {
-    private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
+    private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
     private static final Duration HOUR = Duration.ofHours(1);
 
     static Stream<Arguments> scanned() {
-        return Deployment.shapes().limit(Tier.of(1, 3));
+        return Clusters.shapes().limit(Tier.of(1, 3));
     }
 
     @ParameterizedTest
     @MethodSource(SHAPES)
     void everyKindIsListedDescribedAndDestroyed(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
+        try (TestCluster deployment = Clusters.start(nodes, link); Leasehold client = Leasehold.on(deployment.session(Clusters.WRITER))) {
             assertThat(client.list()).isEmpty();
             client.counter("a").open().set(1);
             client.map("b@1798284362000", Codec.UTF_8, Codec.raw("v".repeat(60))).open().put("k", new byte[1]);
@@ -47,7 +48,7 @@ final class InventoryTest {
             assertThat(client.lock("f").tryLock()).isTrue();
             client.session().openHeap("g", 64);
 
-            Leasehold reader = Leasehold.on(deployment.connect(Deployment.READER));
+            Leasehold reader = Leasehold.on(deployment.session(Clusters.READER));
             List<StructureInfo> all = reader.list();
             assertThat(all).allMatch(one -> one.bytes() > 0 && one.replicas() == 0);
             for (List<StructureInfo> found : List.of(all, all.stream().map(one -> reader.describe(one.name()).orElseThrow()).toList())) {
@@ -98,7 +99,7 @@ final class InventoryTest {
     @ParameterizedTest
     @MethodSource("scanned")
     void aScanHasTheTimesToLiveThatABatchHasSet(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
+        try (TestCluster deployment = Clusters.start(nodes, link); Leasehold client = Leasehold.on(deployment.session(Clusters.WRITER))) {
             RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).expireAfterWrite(HOUR.multipliedBy(9)).open();
             assertThat(map.scan()).isEmpty();
             MapBatch<Integer, Integer> batch = map.batch();
@@ -121,7 +122,7 @@ final class InventoryTest {
     @ParameterizedTest
     @MethodSource("scanned")
     void aScanOfAQueueHasTheClaimedElements(int nodes, Link link) throws InterruptedException {
-        try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
+        try (TestCluster deployment = Clusters.start(nodes, link); Leasehold client = Leasehold.on(deployment.session(Clusters.WRITER))) {
             RemoteQueue<Integer> queue = client.queue("queue", Codec.INT).acknowledged(HOUR).open();
             List<Integer> left = new ArrayList<>(IntStream.range(0, 600).boxed().toList());
             queue.addAll(left);
@@ -134,7 +135,7 @@ final class InventoryTest {
             }
             assertThat(queue).hasSize(200);
             assertThat(queue.scan()).isEqualTo(left);
-            assertThat(Leasehold.on(deployment.connect(Deployment.READER)).queue("queue", Codec.INT).acknowledged(HOUR).open().scan())
+            assertThat(Leasehold.on(deployment.session(Clusters.READER)).queue("queue", Codec.INT).acknowledged(HOUR).open().scan())
                     .isEqualTo(left);
 
             RemoteQueue<Integer> plain = client.queue("plain", Codec.INT).open();

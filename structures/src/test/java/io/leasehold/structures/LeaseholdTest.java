@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 /// The front door.
 @Timeout(60)
 final class LeaseholdTest {
-    private static final NodeOptions NODE = NodeOptions.ofMemory(8 << 20).withPolicy(Deployment.POLICY);
+    private static final NodeOptions NODE = NodeOptions.ofMemory(8 << 20).withPolicy(Clusters.POLICY);
 
     @Test
     void anEmbeddedClientClosesItsHandlesAndItsNode() {
@@ -41,7 +41,7 @@ final class LeaseholdTest {
     @Test
     void oneAddressSharesTheNamesOfSessions() {
         try (MemoryNode node = MemoryNode.start(NODE); Session session = Session.connect(node.address(), SessionOptions.defaults());
-                Leasehold reader = Leasehold.builder().nodes(" 127.0.0.1:" + node.address().port() + ", ").principal(Deployment.READER)
+                Leasehold reader = Leasehold.builder().nodes(" 127.0.0.1:" + node.address().port() + ", ").principal(Clusters.READER)
                         .connect()) {
             RemoteHashMap.open(session, "stock", Codec.UTF_8, Codec.LONG).put("pears", 7L);
             RemoteHashMap<String, Long> stock = reader.map("stock", Codec.UTF_8, Codec.LONG).open();

@@ -10,7 +10,9 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.Session;
+import io.leasehold.rig.TestCluster;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,13 +30,13 @@ import java.util.function.Supplier;
 /// Applies steps to a deployment and to plain collections, and compares every result and failure. Maps, queues and named memory all
 /// stand for a list of numbers here.
 final class LifeCycleModel implements AutoCloseable {
-    static final List<String> PRINCIPALS = List.of(Deployment.WRITER, Deployment.WRITER, Deployment.WRITER, Deployment.READER);
+    static final List<String> PRINCIPALS = List.of(Clusters.WRITER, Clusters.WRITER, Clusters.WRITER, Clusters.READER);
 
     private static final int PAGE_BYTES = 4096;
     private static final int LARGE_BYTES = 100_000;
     private static final Duration TERM = Duration.ofSeconds(30);
 
-    private final Deployment deployment;
+    private final TestCluster deployment;
     private final List<Session> sessions = new ArrayList<>();
     private final Map<String, Life> lives = new HashMap<>();
     private final List<Handle> handles = new ArrayList<>();
@@ -71,9 +73,9 @@ final class LifeCycleModel implements AutoCloseable {
     private record Numbers(BiConsumer<Integer, Integer> add, IntConsumer remove, Supplier<List<Integer>> read, Runnable close) {
     }
 
-    LifeCycleModel(Deployment deployment) {
+    LifeCycleModel(TestCluster deployment) {
         this.deployment = deployment;
-        PRINCIPALS.forEach(principal -> sessions.add(deployment.connect(principal)));
+        PRINCIPALS.forEach(principal -> sessions.add(deployment.session(principal)));
     }
 
     void apply(Step step) {
@@ -83,7 +85,7 @@ final class LifeCycleModel implements AutoCloseable {
             case RESIZE -> resize(new Step(Action.RESIZE, step.client, Kind.PAGE, step.name, step.choice));
             case RECONNECT -> {
                 handles.stream().filter(handle -> handle.client == step.client).toList().forEach(this::closeHandle);
-                sessions.set(step.client, deployment.connect(PRINCIPALS.get(step.client))).close();
+                sessions.set(step.client, deployment.session(PRINCIPALS.get(step.client))).close();
             }
             case ADD -> withHandle(step, handle -> add(handle, 0));
             case FILL -> withHandle(step, this::fill);
@@ -100,7 +102,7 @@ final class LifeCycleModel implements AutoCloseable {
     }
 
     private static Class<?> denial(int client) {
-        return PRINCIPALS.get(client).equals(Deployment.READER) ? AccessDeniedException.class : null;
+        return PRINCIPALS.get(client).equals(Clusters.READER) ? AccessDeniedException.class : null;
     }
 
     /// @param failure what the call must throw, or `null`
@@ -206,7 +208,7 @@ final class LifeCycleModel implements AutoCloseable {
         handles.forEach(LifeCycleModel::read);
         creations.forEach(this::destroy);
         handles.forEach(handle -> add(handle, 0));
-        assertThat(deployment.heapBytes()).isZero();
+        assertThat(deployment.sum(NodeCounts::heapBytes)).isZero();
     }
 
     @Override

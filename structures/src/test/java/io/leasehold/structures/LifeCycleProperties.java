@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.LifeCycleModel.Action;
 import io.leasehold.structures.LifeCycleModel.Kind;
 import io.leasehold.structures.LifeCycleModel.Step;
@@ -17,19 +18,19 @@ import net.jqwik.api.Tuple;
 
 /// The whole public life cycle on small nodes behaves as [LifeCycleModel] says.
 final class LifeCycleProperties {
-    private static final NodeOptions SMALL = NodeOptions.ofMemory(2 << 20).withPolicy(Deployment.POLICY);
+    private static final NodeOptions SMALL = NodeOptions.ofMemory(2 << 20).withPolicy(Clusters.POLICY);
 
     @Property(tries = 40, seed = "1801")
     void onOneNode(@ForAll("steps") List<Step> steps, @ForAll Link link) {
-        check(new Deployment(1, link, SMALL), steps);
+        check(Clusters.start(1, link, SMALL), steps);
     }
 
     @Property(tries = 20, seed = "1802")
     void onACluster(@ForAll("steps") List<Step> steps) {
-        check(new Deployment(2, Link.LOCAL, SMALL), steps);
+        check(Clusters.start(2, Link.LOCAL, SMALL), steps);
     }
 
-    private static void check(Deployment deployment, List<Step> steps) {
+    private static void check(TestCluster deployment, List<Step> steps) {
         try (deployment; LifeCycleModel model = new LifeCycleModel(deployment)) {
             steps.forEach(model::apply);
             model.audit();

@@ -8,6 +8,7 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.rig.TestCluster;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,14 +22,14 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class LostArenaTest {
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
     private int home;
     private volatile Predicate<String> isRefused = _ -> false;
 
     @BeforeEach
     void loseTheHeader() {
-        cluster.options = cluster.options
-                .withPolicy((_, target, rights) -> !rights.contains(AccessRight.WRITE) || !isRefused.test(target.name()));
+        cluster.options(usual -> usual
+                .withPolicy((_, target, rights) -> !rights.contains(AccessRight.WRITE) || !isRefused.test(target.name())));
         cluster.start(0, 1, 2);
         cluster.operator(0, 1, 2).rebalance();
         Leasehold client = cluster.client(0, 1, 2);
@@ -44,7 +45,7 @@ final class LostArenaTest {
     }
 
     private List<String> parts() {
-        return cluster.nodes.keySet().stream().flatMap(node -> cluster.client(node).session().names().stream()).map(NameEntry::name)
+        return cluster.started().stream().flatMap(node -> cluster.client(node.number()).session().names().stream()).map(NameEntry::name)
                 .filter(name -> RemoteArena.ownerOfPart(name).equals(Optional.of("heap"))).toList();
     }
 
@@ -109,7 +110,7 @@ final class LostArenaTest {
     void afterARestartItsPartsAreReported_andCanBeDestroyed() {
         cluster.start(home);
         cluster.operator(0, 1, 2).rebalance();
-        assertThat(cluster.progress).anyMatch(line -> line.contains("holds parts of [heap]"));
+        assertThat(cluster.progress()).anyMatch(line -> line.contains("holds parts of [heap]"));
         Leasehold client = cluster.client(0, 1, 2);
 
         RemoteArena.destroy(client.session(), "heap");
@@ -127,7 +128,7 @@ final class LostArenaTest {
 
         cluster.operator(0, 1, 2).rebalance();
 
-        assertThat(cluster.progress).noneMatch(line -> line.contains("holds parts"));
+        assertThat(cluster.progress()).noneMatch(line -> line.contains("holds parts"));
     }
 
     @Test

@@ -9,11 +9,11 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.SystemSources;
@@ -46,7 +46,7 @@ final class MapEventsTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
 
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     private static MapBuilder<Integer, Integer> map(Leasehold client) {
         return client.map("m", Codec.INT, Codec.INT);
@@ -62,11 +62,11 @@ final class MapEventsTest implements RunSeed.Reported {
     void replayingTheEventsRebuildsTheMap_throughReconnects(boolean isCache) throws IOException {
         Function<Leasehold, RemoteHashMap<Integer, Integer>> open =
                 client -> isCache ? client.cache("m", Codec.INT, Codec.INT).maximumSize(12).open().asMap() : map(client).events().open();
-        cluster.options = cluster.options.withPolicy(Deployment.POLICY);
+        cluster.options(usual -> usual.withPolicy(Clusters.POLICY));
         var writers = List.of(open.apply(alone()), open.apply(cluster.client(0)));
         SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
-        try (Relay relay = new Relay(cluster.nodes.get(0).address().port());
-                Leasehold listening = Leasehold.builder().nodes(relay.address()).options(tcp).principal(Deployment.READER).connect()) {
+        try (Relay relay = new Relay(cluster.node(0).port());
+                Leasehold listening = Leasehold.builder().nodes(relay.address()).options(tcp).principal(Clusters.READER).connect()) {
             Mirror<Integer, Integer> mirror = new Mirror<>(open.apply(listening));
             Random random = new Random(RunSeed.value());
             for (int round = 0; round < Tier.of(2, 8); round++) {
@@ -115,12 +115,12 @@ final class MapEventsTest implements RunSeed.Reported {
     @Test
     void aSubscriptionEndsWithItsHandle_itsMap_orTheRightToRead() {
         AtomicBoolean mayListen = new AtomicBoolean(true);
-        cluster.options = cluster.options.withPolicy((principal, _, _) -> !principal.equals("guest") || mayListen.get())
-                .withTerms(Duration.ofSeconds(2), cluster.options.sessionTerm());
+        cluster.options(usual -> usual.withPolicy((principal, _, _) -> !principal.equals("guest") || mayListen.get())
+                .withTerms(Duration.ofSeconds(2), usual.sessionTerm()));
         Leasehold owner = alone();
         AtomicInteger told = new AtomicInteger();
         Subscription destroyed = map(owner).events().open().listen(_ -> { }, told::incrementAndGet);
-        cluster.sessions = cluster.sessions.withPrincipal("guest");
+        cluster.clients(usual -> usual.withPrincipal("guest"));
         Subscription denied = map(cluster.client(0)).open().listen(_ -> { }, told::incrementAndGet);
         var handle = map(owner).open();
         Subscription closed = handle.listen(_ -> { }, told::incrementAndGet);
@@ -171,7 +171,7 @@ final class MapEventsTest implements RunSeed.Reported {
 
     @Test
     void clientsMakeTheSplitsThatTheNodeCannot_andAFullNodeRefuses() {
-        cluster.options = NodeOptions.ofMemory(8 << 20);
+        cluster.memory(8 << 20);
         var map = alone().map("m", Codec.INT, Codec.BYTES).options(MapOptions.defaults().withGroupsPerSubtable(2)).events().open();
         // The root has room for 1,024 subtables of 42 slots. In the quick tier, the fake cards leave a split to the client.
         int entries = Tier.of(100, 44_000);

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
@@ -34,12 +36,12 @@ final class MemoryReturnTest {
 
     /// Each case waits several seconds for leases to lapse, so the quick tier runs only the cluster, which includes what one node does.
     static Stream<Arguments> shapes() {
-        return Tier.of(Stream.of(Arguments.of(3, Link.TCP)), Deployment.shapes());
+        return Tier.of(Stream.of(Arguments.of(3, Link.TCP)), Clusters.shapes());
     }
 
     /// The nodes have 12 MiB together.
-    private static Deployment small(int nodes, Link link) {
-        return new Deployment(nodes, link, NodeOptions.ofMemory(12 * MIB / nodes));
+    private static TestCluster small(int nodes, Link link) {
+        return Clusters.start(nodes, link, NodeOptions.ofMemory(12 * MIB / nodes));
     }
 
     private static RemoteHashMap<Integer, byte[]> map(Session session, String name) {
@@ -77,11 +79,12 @@ final class MemoryReturnTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void aClearedMapGivesItsMemoryBack_andAnIdleOneItsLeases(int nodes, Link link) {
-        try (Deployment deployment = small(nodes, link); var map = map(deployment.connect(Deployment.WRITER), "map")) {
+        try (TestCluster deployment = small(nodes, link); var map = map(deployment.session(Clusters.WRITER), "map")) {
             fill(map, 2_000);
             map.clear();
 
-            Await.until(LONG, "the memory and the leases", () -> deployment.heapBytes() < MIB / 2 && deployment.leases() == 0);
+            Await.until(LONG, "the memory and the leases",
+                    () -> deployment.sum(NodeCounts::heapBytes) < MIB / 2 && deployment.sum(NodeCounts::leases) == 0);
             map.set(1, value(1));
             assertThat(map.get(1)).isEqualTo(value(1));
         }
@@ -90,13 +93,14 @@ final class MemoryReturnTest {
     @Test
     @Tag("long")
     void aListenerKeepsNoMemoryOfAClearedMap() {
-        try (Deployment deployment = small(1, Link.TCP); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
+        try (TestCluster deployment = small(1, Link.TCP); Leasehold client = Leasehold.on(deployment.session(Clusters.WRITER))) {
             var map = client.map("map", Codec.INT, Codec.BYTES).events().open();
             Subscription subscription = map.listen(_ -> { }, () -> { });
             fill(map, 2_000);
             map.clear();
 
-            Await.until(LONG, "the memory and the leases", () -> deployment.heapBytes() < MIB / 2 && deployment.leases() == 0);
+            Await.until(LONG, "the memory and the leases",
+                    () -> deployment.sum(NodeCounts::heapBytes) < MIB / 2 && deployment.sum(NodeCounts::leases) == 0);
             assertThat(subscription.isActive()).isTrue();
         }
     }
@@ -104,8 +108,8 @@ final class MemoryReturnTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void aSparseMapIsCompactedForAnother(int nodes, Link link) {
-        try (Deployment deployment = small(nodes, link); var sparse = map(deployment.connect(Deployment.WRITER), "sparse");
-                var other = map(deployment.connect(Deployment.WRITER), "other")) {
+        try (TestCluster deployment = small(nodes, link); var sparse = map(deployment.session(Clusters.WRITER), "sparse");
+                var other = map(deployment.session(Clusters.WRITER), "other")) {
             fill(sparse, 2_000);
             sparse.removeAll(IntStream.range(0, 2_000).filter(key -> key % 10 != 0).boxed().toList());
 
@@ -119,18 +123,18 @@ final class MemoryReturnTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void whatDeadWritersHeldIsReclaimed(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
             // A writer that outlives another by a heartbeat may sweep for it.
             Await.until(LONG, "garbage of dead writers", () -> {
                 writeAndDie(deployment);
-                return deployment.heapBytes() > 2 * MIB;
+                return deployment.sum(NodeCounts::heapBytes) > 2 * MIB;
             });
-            Session heir = deployment.connect(Deployment.WRITER);
+            Session heir = deployment.session(Clusters.WRITER);
             try (var map = map(heir, "map"); var queue = RemoteQueue.open(heir, "queue", Codec.BYTES)) {
                 queue.add(value(7));
 
                 // The element keeps its chunk of up to 512 KiB.
-                Await.until(LONG, "the sweeps", () -> deployment.heapBytes() < MIB);
+                Await.until(LONG, "the sweeps", () -> deployment.sum(NodeCounts::heapBytes) < MIB);
 
                 assertThat(map).hasSize(16).allSatisfy((key, value) -> assertThat(value).isEqualTo(value(key)));
                 assertThat(queue.poll()).isEqualTo(value(7));
@@ -139,8 +143,8 @@ final class MemoryReturnTest {
     }
 
     /// Four sessions end together under their open handles, as when their process is killed. Only one-sided writers hold memory.
-    private static void writeAndDie(Deployment deployment) {
-        List<Session> dying = Stream.generate(() -> deployment.connect(Deployment.WRITER)).limit(4).toList();
+    private static void writeAndDie(TestCluster deployment) {
+        List<Session> dying = Stream.generate(() -> deployment.session(Clusters.WRITER)).limit(4).toList();
         var maps = dying.stream().map(session -> builder(session, "map").path(AccessPath.ONE_SIDED).open()).toList();
         var queues = dying.stream().map(session -> Leasehold.on(session).queue("queue", Codec.BYTES).path(AccessPath.ONE_SIDED).open())
                 .toList();
@@ -155,7 +159,7 @@ final class MemoryReturnTest {
     @Test
     @Tag("long")
     void overwritesOfChangingSizesFitBesideLiveDataOf70Percent() {
-        try (Deployment deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.connect(Deployment.WRITER), "map")) {
+        try (TestCluster deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.session(Clusters.WRITER), "map")) {
             // The values have 8,320 bytes on average.
             int[] lengths = new int[(int) (12 * MIB * 7 / 10 / 8320)];
             SplittableRandom random = new SplittableRandom(1);
@@ -170,8 +174,8 @@ final class MemoryReturnTest {
 
     @Test
     void batchesAndCompactionAdvanceThroughHolesOfOneBlock() {
-        try (Deployment deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.connect(Deployment.WRITER), "map");
-                var other = map(deployment.connect(Deployment.WRITER), "other")) {
+        try (TestCluster deployment = small(1, Link.SHARED_MEMORY); var map = map(deployment.session(Clusters.WRITER), "map");
+                var other = map(deployment.session(Clusters.WRITER), "other")) {
             AtomicInteger count = new AtomicInteger();
             while (fits(() -> map.set(count.get(), value(count.get())))) {
                 count.incrementAndGet();
@@ -189,8 +193,8 @@ final class MemoryReturnTest {
 
     @Test
     void aFullNodeAllowsReadsAndRemovals_andReusesWhatWasRemoved() {
-        try (Deployment deployment = small(1, Link.TCP); var map = map(deployment.connect(Deployment.WRITER), "map");
-                var other = map(deployment.connect(Deployment.WRITER), "map")) {
+        try (TestCluster deployment = small(1, Link.TCP); var map = map(deployment.session(Clusters.WRITER), "map");
+                var other = map(deployment.session(Clusters.WRITER), "map")) {
             AtomicInteger count = new AtomicInteger();
             while (fits(() -> map.set(count.get(), value(count.get())))) {
                 count.incrementAndGet();
@@ -209,8 +213,8 @@ final class MemoryReturnTest {
     @ValueSource(booleans = {false, true})
     void elementsThatShareABlockDoNotFillAnEmptyQueue(boolean isAcknowledged) {
         QueueOptions options = isAcknowledged ? QueueOptions.unbounded().acknowledged(LONG) : QueueOptions.unbounded();
-        try (Deployment deployment = small(1, Link.TCP);
-                var queue = RemoteQueue.open(deployment.connect(Deployment.WRITER), "queue", Codec.BYTES, options)) {
+        try (TestCluster deployment = small(1, Link.TCP);
+                var queue = RemoteQueue.open(deployment.session(Clusters.WRITER), "queue", Codec.BYTES, options)) {
             // One segment's worth of these would take 100 MiB.
             List<byte[]> pair = List.of(new byte[50_000], new byte[50_001]);
             for (int i = 0; i < 150; i++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Jvm;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -48,8 +49,8 @@ final class NativePointersTest {
 
     @Test
     void nativeThreadsAndAccessorsShareMemory_withinTheResidentLimit() throws InterruptedException {
-        try (Deployment nodes = new Deployment(2, Link.TCP)) {
-            ArenaBuilder builder = RemoteArena.builder(nodes.connect(Deployment.WRITER)).named("heap").residentBytes(RESIDENT_PAGES * PAGE)
+        try (TestCluster nodes = Clusters.start(2, Link.TCP)) {
+            ArenaBuilder builder = RemoteArena.builder(nodes.session(Clusters.WRITER)).named("heap").residentBytes(RESIDENT_PAGES * PAGE)
                     .nativePointers(_ -> { });
             try (RemoteArena arena = builder.open()) {
                 long address = arena.malloc(2L * BYTES);
@@ -97,7 +98,7 @@ final class NativePointersTest {
         }
 
         public static void main(String[] arguments) {
-            RemoteArena arena = RemoteArena.builder(new Deployment(1, Link.LOCAL).connect(Deployment.WRITER))
+            RemoteArena arena = RemoteArena.builder(Clusters.start(1, Link.LOCAL).session(Clusters.WRITER))
                     .nativePointers(failure -> System.out.println("told: " + failure.getMessage())).open();
             libc("memset", arena.pointer(1 << 30), 1, 1);
         }

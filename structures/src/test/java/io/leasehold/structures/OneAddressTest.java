@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.rig.TestCluster;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class OneAddressTest {
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     @BeforeEach
     void start() {

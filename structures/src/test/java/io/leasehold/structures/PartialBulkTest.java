@@ -10,6 +10,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -26,8 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// A bulk operation that fails midway keeps the class of its failure, and does not claim that it changed nothing.
 @Timeout(120)
 final class PartialBulkTest {
-    private final Deployment deployment = new Deployment(1, Link.LOCAL, NodeOptions.ofMemory(4 << 20));
-    private final Session session = deployment.connect(Deployment.WRITER);
+    private final TestCluster deployment = Clusters.start(1, Link.LOCAL, NodeOptions.ofMemory(4 << 20));
+    private final Session session = deployment.session(Clusters.WRITER);
 
     @AfterEach
     void close() {

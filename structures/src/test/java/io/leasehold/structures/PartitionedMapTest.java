@@ -12,7 +12,6 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Placement;
@@ -21,8 +20,9 @@ import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.HeapSeal;
 import io.leasehold.lease.internal.names.Roster;
-import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
 import io.leasehold.structures.internal.client.map.partitioned.Cell;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionMover;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
@@ -67,7 +67,7 @@ final class PartitionedMapTest {
     private static final Map<Integer, Long> ENTRIES = IntStream.range(0, 600).boxed().collect(Collectors.toMap(key -> key, key -> 0L));
 
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     private static MapBuilder<Integer, Long> map(Leasehold client) {
         return client.map("m", Codec.INT, Codec.LONG);
@@ -137,7 +137,7 @@ final class PartitionedMapTest {
     @ParameterizedTest
     @MethodSource("paths")
     void handlesAndIteratorsFollowWhileAllNodesAreReplaced(Link link, AccessPath path) throws Exception {
-        cluster.sessions = cluster.sessions.withDevice(DeviceOptions.soft().withLinks(link));
+        cluster.over(link);
         RemoteHashMap<Integer, Long> idle = filled();
         idle.set(-1, 0L, Duration.ofHours(1));
         Iterator<Integer> iterator = idle.keySet().iterator();
@@ -157,7 +157,7 @@ final class PartitionedMapTest {
             try {
                 cluster.start(3, 4, 7);
                 cluster.operator(4, 0, 1, 2, 3).rebalance();
-                assertThat(cluster.partitions()).containsExactly(3L, 3L, 3L, 3L, 3L, 0L);
+                assertThat(Clusters.partitions(cluster)).containsExactly(3L, 3L, 3L, 3L, 3L, 0L);
                 Partitions operator = cluster.operator(7, 3);
                 for (int node = 0; node < 3; node++) {
                     // It has to hear of the new nodes before all that it knows have gone.
@@ -172,14 +172,14 @@ final class PartitionedMapTest {
                 writer.get();
             }
         }
-        assertThat(cluster.partitions()).containsExactly(5L, 5L, 5L);
+        assertThat(Clusters.partitions(cluster)).containsExactly(5L, 5L, 5L);
         iterator.forEachRemaining(met::add);
         assertThat(met).containsExactlyInAnyOrderElementsOf(model.keySet());
         Leasehold late = cluster.client(7, 4);
         assertThat(Map.copyOf(map(late).open())).isEqualTo(model);
         assertThat(idle.scan().filter(entry -> entry.timeToLive().isPositive()).map(RemoteHashMap.Scanned::key)).containsExactly(-1);
         late.destroyMap("m");
-        assertThat(cluster.nodes.values()).allSatisfy(node -> assertThat(node.counts().heapBytes()).isZero());
+        assertThat(cluster.started()).map(TestNode::embedded).allSatisfy(node -> assertThat(node.counts().heapBytes()).isZero());
         assertThatThrownBy(() -> busy.get(1)).isInstanceOf(NoSuchNameException.class);
     }
 
@@ -196,9 +196,9 @@ final class PartitionedMapTest {
             mover.close();
             map.replaceAll((_, _) -> 1L);
         }
-        assertThat(cluster.partitions()).contains(6L);
+        assertThat(Clusters.partitions(cluster)).contains(6L);
         cluster.operator(0, 1, 2).rebalance();
-        assertThat(cluster.partitions()).containsExactly(5L, 5L, 5L);
+        assertThat(Clusters.partitions(cluster)).containsExactly(5L, 5L, 5L);
         assertThat(map.values()).hasSize(ENTRIES.size()).containsOnly(1L);
     }
 
@@ -224,7 +224,7 @@ final class PartitionedMapTest {
         cluster.client(0, 1, 2).session().openOrCreate("page", 64, Placement.on(1));
         Set<Integer> lost = keysAt(1);
         assertThatIllegalStateException().isThrownBy(() -> cluster.operator(0, 1, 2).drain(1, false)).withMessageContaining("[page]");
-        assertThat(cluster.partitions()).containsExactly(5L, 5L, 5L);
+        assertThat(Clusters.partitions(cluster)).containsExactly(5L, 5L, 5L);
         cluster.stop(1);
         assertThat(cluster.client(0, 1, 2).list()).map(StructureInfo::toString).containsExactly("map 'm'", "unreachable 'page'");
         assertThatIllegalStateException().isThrownBy(() -> cluster.operator(0, 1, 2).drain(1, false)).withMessageContaining("--discard");
@@ -233,7 +233,7 @@ final class PartitionedMapTest {
 
         cluster.start(1);
         cluster.operator(0, 1, 2).rebalance();
-        assertThat(cluster.partitions()).as("after %s", cluster.progress).containsExactly(5L, 5L, 5L);
+        assertThat(Clusters.partitions(cluster)).as("after %s", cluster.progress()).containsExactly(5L, 5L, 5L);
         assertThat(map).hasSize(ENTRIES.size() - lost.size());
     }
 
@@ -243,7 +243,7 @@ final class PartitionedMapTest {
         RemoteLock lock = cluster.client(0, 1, 2).lock("l");
         assertThat(lock.tryLock()).isTrue();
         Roster roster = cluster.client(0, 1, 2).session().roster();
-        roster.admitAll(true, cluster.progress::add);
+        roster.admitAll(true, cluster.progress()::add);
         assertThatThrownBy(() -> roster.retire(0).orElseThrow().complete(true)).isInstanceOf(LeaseConflictException.class);
         lock.unlock();
         cluster.operator(0, 1, 2).drain(0, false);
@@ -258,12 +258,12 @@ final class PartitionedMapTest {
     @Test
     void aReaderNeitherWritesNorMoves_andAWriterDoesNotDestroy(@TempDir Path directory) throws IOException {
         Path policy = Files.writeString(directory.resolve("policy"), "writer write m\nreader read m\n");
-        cluster.options = cluster.options.withPolicy(PolicyFile.read(policy));
-        cluster.sessions = cluster.sessions.withPrincipal("writer");
+        cluster.options(usual -> usual.withPolicy(PolicyFile.read(policy)));
+        cluster.clients(usual -> usual.withPrincipal("writer"));
         filled();
         assertThatThrownBy(() -> cluster.client(0, 1, 2).destroyMap("m")).isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(() -> cluster.operator(0, 1, 2).drain(0, true)).isInstanceOf(AccessDeniedException.class);
-        cluster.sessions = cluster.sessions.withPrincipal("reader");
+        cluster.clients(usual -> usual.withPrincipal("reader"));
         Leasehold reader = cluster.client(0, 1, 2);
         assertThat(Map.copyOf(map(reader).open())).isEqualTo(ENTRIES);
         assertThatThrownBy(() -> map(reader).open().set(1, 1L)).isInstanceOf(AccessDeniedException.class);
@@ -275,7 +275,7 @@ final class PartitionedMapTest {
     @Test
     void aMapGrowsOntoANewNodeWhenTheOthersAreFull() {
         cluster.start(2);
-        cluster.options = NodeOptions.ofMemory(4 << 20);
+        cluster.memory(4 << 20);
         cluster.start(0, 1);
         cluster.client(0, 1).map("m", Codec.INT, Codec.BYTES).partitions(4).open().close();
         RemoteHashMap<Integer, byte[]> map = cluster.client(0, 1, 2).map("m", Codec.INT, Codec.BYTES).open();
@@ -379,8 +379,7 @@ final class PartitionedMapTest {
 
     @Test
     void aClientFindsANodeWhoseReturnItHasMissed_whenNoOtherIsLeft() throws IOException {
-        Relay toOne = cluster.relay(1);
-        cluster.advertised.put(1, toOne);
+        Relay toOne = cluster.node(1).advertiseRelay();
         cluster.start(0, 1);
         cluster.operator(0, 1).rebalance();
         Leasehold client = cluster.client(cluster.list(0) + "," + toOne.address());

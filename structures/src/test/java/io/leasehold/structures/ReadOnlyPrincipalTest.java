@@ -1,8 +1,8 @@
 package io.leasehold.structures;
 
-import static io.leasehold.structures.Deployment.NO_WRITE;
-import static io.leasehold.structures.Deployment.READER;
-import static io.leasehold.structures.Deployment.WRITER;
+import static io.leasehold.structures.Clusters.NO_WRITE;
+import static io.leasehold.structures.Clusters.READER;
+import static io.leasehold.structures.Clusters.WRITER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +16,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,10 +56,10 @@ final class ReadOnlyPrincipalTest {
     @ParameterizedTest
     @CsvSource({"1, TCP, STRUCTURE", "1, SHARED_MEMORY, BLOCK", "3, LOCAL, STRUCTURE", "3, LOCAL, BLOCK"})
     void aMapIsReadAndNotChanged(int nodes, Link link, Protection protection) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            map(deployment.connect(WRITER), protection).putAll(ENTRIES);
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            map(deployment.session(WRITER), protection).putAll(ENTRIES);
             for (String principal : List.of(READER, NO_WRITE)) {
-                Session session = deployment.connect(principal);
+                Session session = deployment.session(principal);
                 RemoteHashMap<Integer, Integer> map = map(session, protection);
 
                 assertDenied(() -> map.put(1, 7), () -> map.set(-1, 7), () -> map.remove(1), () -> map.delete(-1), map::clear,
@@ -78,11 +79,11 @@ final class ReadOnlyPrincipalTest {
     void aQueueIsReadAndNotChanged(int nodes, Link link, Protection protection) {
         QueueOptions plain = QueueOptions.bounded(20).withSlotsPerSegment(4).withProtection(protection);
         List<Integer> elements = IntStream.range(0, 20).boxed().toList();
-        try (Deployment deployment = new Deployment(nodes, link)) {
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
             for (QueueOptions options : List.of(plain, plain.acknowledged(TERM))) {
                 String name = options.delivery().name();
-                RemoteQueue<Integer> owned = RemoteQueue.open(deployment.connect(WRITER), name, Codec.INT, options);
-                RemoteQueue<Integer> queue = RemoteQueue.open(deployment.connect(READER), name, Codec.INT, options);
+                RemoteQueue<Integer> owned = RemoteQueue.open(deployment.session(WRITER), name, Codec.INT, options);
+                RemoteQueue<Integer> queue = RemoteQueue.open(deployment.session(READER), name, Codec.INT, options);
                 assertDenied(queue::take, () -> queue.offer(1));
                 owned.addAll(elements);
 
@@ -98,10 +99,10 @@ final class ReadOnlyPrincipalTest {
     @ParameterizedTest
     @CsvSource({"1, TCP, STRUCTURE", "1, SHARED_MEMORY, BLOCK", "3, LOCAL, STRUCTURE", "3, LOCAL, BLOCK"})
     void aReaderMissesNothingDuringSplitsAndMerges(int nodes, Link link, Protection protection) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            RemoteHashMap<Integer, Integer> owned = map(deployment.connect(WRITER), Protection.STRUCTURE);
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            RemoteHashMap<Integer, Integer> owned = map(deployment.session(WRITER), Protection.STRUCTURE);
             owned.putAll(ENTRIES);
-            RemoteHashMap<Integer, Integer> map = map(deployment.connect(READER), protection);
+            RemoteHashMap<Integer, Integer> map = map(deployment.session(READER), protection);
 
             CompletableFuture<Void> resizing = CompletableFuture.runAsync(() -> {
                 IntStream.range(1_000, Tier.of(1_500, 2_500)).forEach(key -> owned.set(key, 0));
@@ -118,12 +119,12 @@ final class ReadOnlyPrincipalTest {
 
     @Test
     void theNodeRefusesAtomicsOnHeapsAndTheCatalogue_butNotOnOtherNamedMemory() {
-        try (Deployment deployment = new Deployment(2, Link.LOCAL)) {
-            Session owner = deployment.connect(WRITER);
+        try (TestCluster deployment = Clusters.start(2, Link.LOCAL)) {
+            Session owner = deployment.session(WRITER);
             RemoteAddress root = owner.openHeap("heap", 64).root();
             RemoteAddress entry = owner.on(0).open("catalogue/heap/heap").address();
             RemoteAddress counter = owner.openOrCreate("counter", 64).address();
-            Session session = deployment.connect(NO_WRITE);
+            Session session = deployment.session(NO_WRITE);
             Function<RemoteAddress, Lease> atomic =
                     word -> session.acquire(LeaseRequest.of(word, 8, Set.of(AccessRight.ATOMIC), LeaseMode.UNCHECKED, TERM));
 
@@ -135,13 +136,13 @@ final class ReadOnlyPrincipalTest {
     @Test
     void aRefusedDestroyKeepsTheName_thoughTheCatalogueMayBeWritten() {
         AccessPolicy heapsOnly = (principal, target, rights) -> target.kind() != AccessPolicy.Kind.HEAP
-                || Deployment.POLICY.allows(principal, target, rights);
-        try (Deployment deployment = new Deployment(2, Link.LOCAL, NodeOptions.ofMemory(16 << 20).withPolicy(heapsOnly))) {
-            map(deployment.connect(WRITER), Protection.STRUCTURE).put(1, 2);
+                || Clusters.POLICY.allows(principal, target, rights);
+        try (TestCluster deployment = Clusters.start(2, Link.LOCAL, NodeOptions.ofMemory(16 << 20).withPolicy(heapsOnly))) {
+            map(deployment.session(WRITER), Protection.STRUCTURE).put(1, 2);
 
-            assertDenied(() -> deployment.connect(READER).destroyHeap("stock"));
+            assertDenied(() -> deployment.session(READER).destroyHeap("stock"));
 
-            assertThat(map(deployment.connect(WRITER), Protection.STRUCTURE).get(1)).isEqualTo(2);
+            assertThat(map(deployment.session(WRITER), Protection.STRUCTURE).get(1)).isEqualTo(2);
         }
     }
 
@@ -149,10 +150,10 @@ final class ReadOnlyPrincipalTest {
     @ValueSource(ints = {1, 3})
     void anOpenHandleWrites_onceThePolicyAllowsIt(int nodes) {
         AtomicBoolean isPromoted = new AtomicBoolean();
-        AccessPolicy policy = (principal, target, rights) -> isPromoted.get() || Deployment.POLICY.allows(principal, target, rights);
-        try (Deployment deployment = new Deployment(nodes, Link.LOCAL, NodeOptions.ofMemory(16 << 20).withPolicy(policy))) {
-            map(deployment.connect(WRITER), Protection.STRUCTURE).putAll(ENTRIES);
-            RemoteHashMap<Integer, Integer> map = map(deployment.connect(READER), Protection.STRUCTURE);
+        AccessPolicy policy = (principal, target, rights) -> isPromoted.get() || Clusters.POLICY.allows(principal, target, rights);
+        try (TestCluster deployment = Clusters.start(nodes, Link.LOCAL, NodeOptions.ofMemory(16 << 20).withPolicy(policy))) {
+            map(deployment.session(WRITER), Protection.STRUCTURE).putAll(ENTRIES);
+            RemoteHashMap<Integer, Integer> map = map(deployment.session(READER), Protection.STRUCTURE);
             assertThat(map.getAll(ENTRIES.keySet())).isEqualTo(ENTRIES);
             assertDenied(map::clear);
 

@@ -16,6 +16,7 @@ import io.leasehold.lease.SessionLoss;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
@@ -45,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Handles outlive their sessions, and apply nothing twice.
 @Timeout(120)
 final class ReconnectingTest {
-    private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
+    private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final NodeOptions NODE = NodeOptions.ofMemory(16 << 20);
     private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
@@ -53,8 +54,8 @@ final class ReconnectingTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void handlesIteratorsAndDeliveriesGoOn(int nodes, Link link) throws InterruptedException {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            handlesGoOn(deployment.connect(Deployment.WRITER));
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            handlesGoOn(deployment.session(Clusters.WRITER));
         }
     }
 
@@ -84,8 +85,8 @@ final class ReconnectingTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void nothingIsAppliedTwice(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            countsThroughLostSessions(deployment.connect(Deployment.WRITER), Tier.of(6, 60));
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            countsThroughLostSessions(deployment.session(Clusters.WRITER), Tier.of(6, 60));
         }
     }
 
@@ -260,9 +261,9 @@ final class ReconnectingTest {
 
     @Test
     void whatWasDestroyedDuringAnOutageIsNamedSo() {
-        try (Deployment deployment = new Deployment(1, Link.TCP)) {
-            Session session = deployment.connect(Deployment.WRITER);
-            Session other = deployment.connect(Deployment.WRITER);
+        try (TestCluster deployment = Clusters.start(1, Link.TCP)) {
+            Session session = deployment.session(Clusters.WRITER);
+            Session other = deployment.session(Clusters.WRITER);
             var map = RemoteHashMap.open(session, "map", Codec.INT, Codec.INT);
             SessionLoss.giveUp(session, 0);
             RemoteHashMap.destroy(other, "map");

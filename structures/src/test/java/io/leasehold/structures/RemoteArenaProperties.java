@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,8 +26,8 @@ final class RemoteArenaProperties {
     void blocksKeepTheirContents(@ForAll long seed, @ForAll boolean isMapped) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Block> blocks = new ArrayList<>();
-        try (Deployment nodes = new Deployment(2, Link.LOCAL)) {
-            Session session = nodes.connect(Deployment.WRITER);
+        try (TestCluster nodes = Clusters.start(2, Link.LOCAL)) {
+            Session session = nodes.session(Clusters.WRITER);
             ArenaBuilder builder = RemoteArena.builder(session).named("model").residentBytes(64 << 10);
             if (isMapped && System.getProperty("os.name").equals("Linux")) {
                 builder.nativePointers(_ -> { });

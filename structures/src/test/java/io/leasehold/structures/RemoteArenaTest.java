@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutOfBoundsException;
@@ -16,6 +17,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionLoss;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.arena.Checkpoint;
 import io.leasehold.testkit.Await;
 import java.lang.foreign.MemorySegment;
@@ -39,8 +41,8 @@ final class RemoteArenaTest {
     private static final Duration WAIT = Duration.ofSeconds(30);
 
     @AutoClose
-    private final Deployment node = new Deployment(1, Link.TCP);
-    private final Session session = node.connect(Deployment.WRITER);
+    private final TestCluster node = Clusters.start(1, Link.TCP);
+    private final Session session = node.session(Clusters.WRITER);
 
     private static ArenaBuilder small(Session session) {
         return RemoteArena.builder(session).residentBytes(64 << 10);
@@ -87,8 +89,8 @@ final class RemoteArenaTest {
 
     @Test
     void itSpreadsOverTheNodes_andGivesMemoryBack() {
-        try (Deployment nodes = new Deployment(3, Link.TCP)) {
-            Session cluster = nodes.connect(Deployment.WRITER);
+        try (TestCluster nodes = Clusters.start(3, Link.TCP)) {
+            Session cluster = nodes.session(Clusters.WRITER);
             try (RemoteArena arena = small(cluster).open()) {
                 long address = filled(arena, 10 * MIB);
                 assertThatThrownBy(() -> arena.realloc(address, 200 * MIB)).isInstanceOf(CapacityException.class);
@@ -116,7 +118,7 @@ final class RemoteArenaTest {
 
     @Test
     void afterACrash_theNextOpenerFindsTheLastFlush() {
-        Session crashing = node.connect(Deployment.WRITER);
+        Session crashing = node.session(Clusters.WRITER);
         RemoteArena first = small(crashing).named("heap").open();
         first.setRoot(filled(first, MIB));
         first.flush();
@@ -152,7 +154,7 @@ final class RemoteArenaTest {
         SessionLoss.giveUp(session, 0);
         // The node has ended the old session once it has a successor.
         session.successor(WAIT);
-        try (RemoteArena second = small(node.connect(Deployment.WRITER)).named("heap").open()) {
+        try (RemoteArena second = small(node.session(Clusters.WRITER)).named("heap").open()) {
             assertThatThrownBy(first::close).isInstanceOf(LeaseExpiredException.class).hasMessageContaining("another opener");
             assertFilled(second, address, MIB);
         }
@@ -162,7 +164,7 @@ final class RemoteArenaTest {
     void openersThatRaceTakeTurns() throws Exception {
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             Callable<Void> opener = () -> {
-                Session own = node.connect(Deployment.WRITER);
+                Session own = node.session(Clusters.WRITER);
                 for (int i = 0; i < 25; i++) {
                     try (RemoteArena arena = small(own).named("heap").timeout(WAIT).open()) {
                         arena.setRoot(arena.root() == 0 ? arena.calloc(1, 4) : arena.root());
@@ -205,9 +207,9 @@ final class RemoteArenaTest {
     @Test
     void lapsedLeasesAreAcquiredAgain() {
         NodeOptions options = NodeOptions.ofMemory(8 * MIB).withTerms(Duration.ofMillis(100), Duration.ofSeconds(30));
-        try (Deployment brief = new Deployment(1, Link.TCP, options); RemoteArena arena = small(brief.connect(Deployment.WRITER)).open()) {
+        try (TestCluster brief = Clusters.start(1, Link.TCP, options); RemoteArena arena = small(brief.session(Clusters.WRITER)).open()) {
             long address = filled(arena, MIB);
-            Await.until(WAIT, "the leases have lapsed", () -> brief.leases() == 0);
+            Await.until(WAIT, "the leases have lapsed", () -> brief.sum(NodeCounts::leases) == 0);
             assertFilled(arena, address, MIB);
         }
     }

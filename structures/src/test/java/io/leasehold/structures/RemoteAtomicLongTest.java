@@ -10,6 +10,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 @Timeout(120)
 final class RemoteAtomicLongTest {
-    private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
+    private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
 
     @Test
     void itActsAsAnAtomicLong() {
@@ -50,8 +51,8 @@ final class RemoteAtomicLongTest {
     @MethodSource(SHAPES)
     void concurrentClientsDrawEachNumberOnce(int nodes, Link link) throws Exception {
         int each = Tier.of(100, 5_000);
-        try (Deployment deployment = new Deployment(nodes, link); ExecutorService threads = Executors.newCachedThreadPool()) {
-            List<Callable<List<Long>>> clients = IntStream.range(0, 3).mapToObj(_ -> deployment.connect(Deployment.WRITER))
+        try (TestCluster deployment = Clusters.start(nodes, link); ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Callable<List<Long>>> clients = IntStream.range(0, 3).mapToObj(_ -> deployment.session(Clusters.WRITER))
                     .<Callable<List<Long>>>map(session -> () -> {
                         try (RemoteAtomicLong counter = RemoteAtomicLong.open(session, "ids")) {
                             return IntStream.range(0, each)
@@ -69,10 +70,10 @@ final class RemoteAtomicLongTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void rightsKindsAndIdentityHold(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            Session writer = deployment.connect(Deployment.WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            Session writer = deployment.session(Clusters.WRITER);
             try (var counter = RemoteAtomicLong.open(writer, "counter"); var queue = RemoteQueue.open(writer, "queue", Codec.INT);
-                    var reader = RemoteAtomicLong.open(deployment.connect(Deployment.READER), "counter")) {
+                    var reader = RemoteAtomicLong.open(deployment.session(Clusters.READER), "counter")) {
                 counter.set(7);
                 assertThatThrownBy(reader::incrementAndGet).isInstanceOf(AccessDeniedException.class);
                 assertThatIllegalArgumentException().isThrownBy(() -> RemoteAtomicLong.open(writer, "queue"));

@@ -8,11 +8,9 @@ import static org.assertj.core.api.Assertions.entry;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseConflictException;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.SessionOptions;
-import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
@@ -39,7 +37,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
     /// How far the nodes' clock is ahead.
     private final AtomicLong skippedNanos = new AtomicLong();
     @AutoClose
-    private final ChangingCluster cluster = new ChangingCluster();
+    private final TestCluster cluster = TestCluster.inMemory(0);
 
     private static CacheBuilder<Integer, byte[]> bytes(Leasehold client) {
         return client.cache("c", Codec.INT, Codec.BYTES);
@@ -71,9 +69,9 @@ final class RemoteCacheTest implements RunSeed.Reported {
     @ParameterizedTest
     @CsvSource({"1, LOCAL", "1, SHARED_MEMORY", "3, TCP"})
     void itKeepsItsBound_andWhatIsRead(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link); Leasehold client = Leasehold.on(deployment.connect(Deployment.WRITER))) {
+        try (TestCluster deployment = Clusters.start(nodes, link); Leasehold client = Leasehold.on(deployment.session(Clusters.WRITER))) {
             var cache = bytes(client).maximumSize(3000).open();
-            var reader = bytes(Leasehold.on(deployment.connect(Deployment.READER))).path(AccessPath.ONE_SIDED).open();
+            var reader = bytes(Leasehold.on(deployment.session(Clusters.READER))).path(AccessPath.ONE_SIDED).open();
             cache.asMap().putAll(entries(0, 2500, 1));
             Set<Integer> hot = entries(0, 100, 0).keySet();
             for (int round = 0; round < 8; round++) {
@@ -98,7 +96,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
 
     @Test
     void theBoundOutlivesAllClients_andCountsBytes() {
-        cluster.sessions = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        cluster.over(Link.TCP);
         byte[] longest = new byte[(1 << 20) - Integer.BYTES];
         try (Leasehold first = alone()) {
             var cache = bytes(first).maximumBytes(3 << 20).open();
@@ -107,7 +105,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
             assertThat(cache.asMap().put(0, longest)).isEqualTo(longest);
             assertThatIllegalArgumentException().isThrownBy(() -> cache.put(0, new byte[1 << 20])).withMessageContaining("1 MiB");
         }
-        Await.until(LONG, "the session has ended", () -> cluster.nodes.get(0).counts().sessions() == 0);
+        Await.until(LONG, "the session has ended", () -> cluster.node(0).embedded().counts().sessions() == 0);
         Leasehold second = cluster.client(0);
         var cache = bytes(second).open();
 
@@ -121,7 +119,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
     @ParameterizedTest
     @EnumSource(names = {"CALLS", "ONE_SIDED"})
     void aFullNodeRefusesNoWrite_andKeepsNoReplacedValue(AccessPath path) {
-        cluster.options = NodeOptions.ofMemory(2 << 20);
+        cluster.memory(2 << 20);
         var cache = bytes(alone()).maximumSize(1 << 20).path(path).open();
         Random random = new Random(RunSeed.value());
         for (int i = 0; i < Tier.of(3000, 30_000); i++) {
@@ -137,7 +135,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
 
     @Test
     void aCacheThatCannotGrowItsIndexTakesEachNewKey() {
-        cluster.options = NodeOptions.ofMemory(2 << 20);
+        cluster.memory(2 << 20);
         var cache = bytes(alone()).maximumSize(1 << 20).path(AccessPath.CALLS).open();
         IntStream.range(0, 800).forEach(key -> cache.put(-1 - key, new byte[3000]));
         for (int key = 0; key < 3000; key++) {
@@ -149,7 +147,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
 
     @Test
     void entriesExpireAfterWriteAndAfterAccess() {
-        cluster.options = cluster.options.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get());
+        cluster.options(usual -> usual.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get()));
         var cache = texts(alone()).expireAfterWrite(Duration.ofMinutes(12)).expireAfterAccess(Duration.ofMinutes(6)).path(AccessPath.CALLS)
                 .open();
         IntStream.range(0, 4).forEach(key -> cache.put(key, "old"));
@@ -173,7 +171,7 @@ final class RemoteCacheTest implements RunSeed.Reported {
 
     @Test
     void anEntryInUseDoesNotIdle_throughANearCacheOrAMove_andKeepsItsTimeAfterWrite() {
-        cluster.options = cluster.options.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get());
+        cluster.options(usual -> usual.withTerms(LONG, Duration.ofHours(1)).withClock(() -> System.nanoTime() + skippedNanos.get()));
         cluster.start(0, 1);
         var cache = texts(cluster.client(0, 1)).expireAfterWrite(Duration.ofMinutes(22)).expireAfterAccess(Duration.ofMinutes(6))
                 .nearCache(NearCache.within(Duration.ofDays(1), 100)).open();

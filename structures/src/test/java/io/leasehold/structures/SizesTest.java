@@ -7,10 +7,12 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.HeapWriter;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
@@ -30,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Small structures are small, they grow without tuning, and large values fit.
 @Timeout(180)
 final class SizesTest {
-    private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
+    private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int LIMIT = 64 << 20;
     private static final int GARBAGE_BYTES = 8 << 20;
@@ -38,21 +40,21 @@ final class SizesTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void aStructureWithOneEntryTakesAtMost64KiB(int nodes, Link link) {
-        try (Deployment deployment = new Deployment(nodes, link)) {
-            Session session = deployment.connect(Deployment.WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, link)) {
+            Session session = deployment.session(Clusters.WRITER);
             for (int i = 0; i < 6; i++) {
-                long before = deployment.heapBytes();
+                long before = deployment.sum(NodeCounts::heapBytes);
                 if (i % 2 == 0) {
                     MapBuilder<Integer, Integer> map = Leasehold.on(session).map("tenant " + i, Codec.INT, Codec.INT);
                     (nodes == 1 ? map : i == 0 ? map.unpartitioned() : map.partitions(1)).open().put(i, i);
                 } else {
                     RemoteQueue.open(session, "tenant " + i, Codec.INT).add(i);
                 }
-                assertThat(deployment.heapBytes() - before).isBetween(1L, 64L << 10);
+                assertThat(deployment.sum(NodeCounts::heapBytes) - before).isBetween(1L, 64L << 10);
             }
-            long before = deployment.heapBytes();
+            long before = deployment.sum(NodeCounts::heapBytes);
             RemoteHashMap.open(session, "usual", Codec.INT, Codec.INT).put(1, 1);
-            assertThat(deployment.heapBytes() - before).as("15 partitions in a cluster").isLessThan(15 * (24L << 10));
+            assertThat(deployment.sum(NodeCounts::heapBytes) - before).as("15 partitions in a cluster").isLessThan(15 * (24L << 10));
         }
     }
 
@@ -62,11 +64,11 @@ final class SizesTest {
         // With subtables of 42 slots, the root's directory serves about 25,000 entries.
         MapOptions options = MapOptions.defaults().withGroupsPerSubtable(2).withTimeout(LONG);
         int count = 45_000;
-        try (Deployment deployment = new Deployment(nodes, Link.LOCAL);
-                var early = Leasehold.on(deployment.connect(Deployment.WRITER)).map("map", Codec.INT, Codec.INT).options(options)
+        try (TestCluster deployment = Clusters.start(nodes, Link.LOCAL);
+                var early = Leasehold.on(deployment.session(Clusters.WRITER)).map("map", Codec.INT, Codec.INT).options(options)
                         .unpartitioned().open()) {
             early.put(0, 0);
-            List<Session> writers = List.of(deployment.connect(Deployment.WRITER), deployment.connect(Deployment.WRITER));
+            List<Session> writers = List.of(deployment.session(Clusters.WRITER), deployment.session(Clusters.WRITER));
             IntStream.range(0, 2).parallel().forEach(writer -> {
                 try (var map = RemoteHashMap.open(writers.get(writer), "map", Codec.INT, Codec.INT, options)) {
                     IntStream.range(0, count).filter(key -> key % 2 == writer).forEach(key -> map.set(key, -key));
@@ -74,14 +76,14 @@ final class SizesTest {
             });
             // A sweep must keep the directory's block.
             long withGarbage;
-            try (Session dying = deployment.connect(Deployment.WRITER)) {
+            try (Session dying = deployment.session(Clusters.WRITER)) {
                 HeapWriter writer = dying.openHeap("map").writer(() -> { });
                 writer.register();
                 writer.heap().allocate(HeapKind.DATA, GARBAGE_BYTES, GARBAGE_BYTES);
-                withGarbage = deployment.heapBytes();
+                withGarbage = deployment.sum(NodeCounts::heapBytes);
             }
             RemoteHeap heap = writers.getFirst().openHeap("map");
-            Await.until(LONG, "the sweep", () -> deployment.heapBytes() < withGarbage - GARBAGE_BYTES / 2);
+            Await.until(LONG, "the sweep", () -> deployment.sum(NodeCounts::heapBytes) < withGarbage - GARBAGE_BYTES / 2);
             early.putAll(IntStream.range(count, count + 5_000).boxed().collect(Collectors.toMap(key -> key, key -> -key)));
 
             assertThat(early.getAll(IntStream.range(0, count + 5_000).boxed().toList())).hasSize(count + 5_000)
@@ -106,8 +108,8 @@ final class SizesTest {
     @MethodSource(SHAPES)
     void largeValuesComeBackUnchanged(int nodes, Link link) {
         int longest = Tier.of(link == Link.SHARED_MEMORY ? LIMIT : 5 << 20, LIMIT);
-        try (Deployment deployment = new Deployment(nodes, link, NodeOptions.ofMemory(3L * longest))) {
-            Session session = deployment.connect(Deployment.WRITER);
+        try (TestCluster deployment = Clusters.start(nodes, link, NodeOptions.ofMemory(3L * longest))) {
+            Session session = deployment.session(Clusters.WRITER);
             var map = RemoteHashMap.open(session, "map", Codec.INT, Codec.BYTES, MapOptions.defaults().withTimeout(LONG));
             var queue = RemoteQueue.open(session, "queue", Codec.BYTES);
             for (int length : new int[] {(1 << 20) + 1, longest}) {
@@ -128,13 +130,13 @@ final class SizesTest {
 
     @Test
     void aFormatIsUpgradedOnlyWhenNeeded_andNotUnderAReleasedClient() {
-        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
-            Session session = deployment.connect(Deployment.WRITER);
+        try (TestCluster deployment = Clusters.start(1, Link.LOCAL)) {
+            Session session = deployment.session(Clusters.WRITER);
             var map = RemoteHashMap.open(session, "map", Codec.INT, Codec.BYTES);
             RemoteHeap heap = session.openHeap("map");
             map.set(1, new byte[1 << 20]);
             byte[] large = new byte[(1 << 20) + 1];
-            try (Session released = deployment.connect(Deployment.WRITER)) {
+            try (Session released = deployment.session(Clusters.WRITER)) {
                 // A 0.1.0 client leases by address.
                 released.acquireRead(heap.root(), Long.BYTES, LONG).close();
                 assertThatIllegalArgumentException().isThrownBy(() -> map.set(2, large)).withMessageContaining("0.1.0");

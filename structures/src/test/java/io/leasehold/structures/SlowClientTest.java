@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.Memories;
 import io.leasehold.structures.internal.format.map.MapRoot;
@@ -20,8 +21,8 @@ final class SlowClientTest {
     @Test
     void anOperationThatOutlastsEveryUsualLeaseEnds() {
         MapOptions options = MapOptions.defaults().withMaxDepth(2).withTimeout(Duration.ofSeconds(60));
-        try (Deployment deployment = new Deployment(1, Link.LOCAL)) {
-            Memory memory = Memories.open(deployment.connect(Deployment.WRITER), "map", MapRoot.bytes(2), Protection.STRUCTURE,
+        try (TestCluster deployment = Clusters.start(1, Link.LOCAL)) {
+            Memory memory = Memories.open(deployment.session(Clusters.WRITER), "map", MapRoot.bytes(2), Protection.STRUCTURE,
                     new LeaseTerms(TERM, TERM, TERM, TERM.multipliedBy(100), true));
             try (var map = OnMemory.map(memory, "map", Codec.INT, Codec.INT, options)) {
                 map.put(1, 1);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
@@ -66,7 +67,7 @@ final class VocabularyTest {
 
     @Test
     void destroyingByNameLeavesNothingOfAMapThatHasLostANode() {
-        try (ChangingCluster cluster = new ChangingCluster()) {
+        try (TestCluster cluster = TestCluster.inMemory(0)) {
             cluster.start(0, 1, 2);
             Leasehold creator = cluster.client(0, 1, 2);
             List<String> names = IntStream.range(0, 8).mapToObj(i -> "map" + i).toList();

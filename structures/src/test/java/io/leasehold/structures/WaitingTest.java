@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Futures;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.queue.Blocking;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
@@ -24,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Blocked callers wait at the node. A watch that never fired would leave each round to its fallback, and the test to its timeout.
 @Timeout(60)
 final class WaitingTest {
-    private static final String SHAPES = "io.leasehold.structures.Deployment#shapes";
+    private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
     private static final Duration LONG = Duration.ofSeconds(50);
     private static final int ROUNDS = Tier.of(12, 40);
     /// The rounds cross the ends of segments.
@@ -42,16 +44,16 @@ final class WaitingTest {
 
     @Test
     void idleConsumersHoldNoLeases_andEachGetsAnElement() throws Exception {
-        try (Deployment deployment = new Deployment(1, Link.TCP);
-                var queue = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT, OPTIONS)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP);
+                var queue = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT, OPTIONS)) {
             List<Future<Integer>> takes = IntStream.range(0, 50).mapToObj(i -> i % 2 == 0 ? parked(queue::take) : queue.async().take())
                     .toList();
 
             // A poll would need a lease.
-            Await.until(LONG, "the leases to lapse", () -> deployment.leases() == 0);
+            Await.until(LONG, "the leases to lapse", () -> deployment.sum(NodeCounts::leases) == 0);
 
             List<Integer> elements = IntStream.range(0, 50).boxed().toList();
-            RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT).addAll(elements);
+            RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT).addAll(elements);
             assertThat(takes.stream().map(Futures::getUnchecked)).containsExactlyInAnyOrderElementsOf(elements);
         }
     }
@@ -59,9 +61,9 @@ final class WaitingTest {
     @ParameterizedTest
     @MethodSource(SHAPES)
     void anElementWakesAConsumer_andRoomAProducer(int nodes, Link link) throws Exception {
-        try (Deployment deployment = new Deployment(nodes, link);
-                var near = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT, OPTIONS.withCapacity(1));
-                var far = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT)) {
+        try (TestCluster deployment = Clusters.start(nodes, link);
+                var near = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT, OPTIONS.withCapacity(1));
+                var far = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT)) {
             for (int round = 0; round < ROUNDS; round++) {
                 Future<Integer> taken = parked(near::take);
                 far.add(round);
@@ -79,9 +81,9 @@ final class WaitingTest {
     @Test
     void aReleaseWakesAConsumer() throws Exception {
         QueueOptions options = OPTIONS.acknowledged(Duration.ofHours(1));
-        try (Deployment deployment = new Deployment(1, Link.TCP);
-                var near = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT, options);
-                var far = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP);
+                var near = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT, options);
+                var far = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT)) {
             for (int round = 0; round < ROUNDS; round++) {
                 far.add(round);
                 Delivery<Integer> delivery = far.receive(LONG);
@@ -96,8 +98,8 @@ final class WaitingTest {
     void aLapsedClaimReachesAConsumerWhoseHandleWasIdleMeanwhile() throws Exception {
         // Its watches are further apart than a handle stays attached.
         QueueOptions options = OPTIONS.acknowledged(Duration.ofSeconds(Tier.of(1, 20)));
-        try (Deployment deployment = new Deployment(1, Link.TCP);
-                var queue = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT, options)) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP);
+                var queue = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT, options)) {
             queue.add(7);
             assertThat(queue.receive(LONG)).isNotNull();
             assertThat(queue.take()).isEqualTo(7);
@@ -106,8 +108,8 @@ final class WaitingTest {
 
     @Test
     void closingTheHandleEndsTheWait() {
-        try (Deployment deployment = new Deployment(1, Link.TCP)) {
-            var queue = RemoteQueue.open(deployment.connect(Deployment.WRITER), "jobs", Codec.INT);
+        try (TestCluster deployment = Clusters.start(1, Link.TCP)) {
+            var queue = RemoteQueue.open(deployment.session(Clusters.WRITER), "jobs", Codec.INT);
             Future<Integer> taken = parked(queue::take);
             queue.close();
             assertThatThrownBy(taken::get).hasCauseInstanceOf(IllegalStateException.class);

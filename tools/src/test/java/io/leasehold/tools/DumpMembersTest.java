@@ -2,18 +2,17 @@ package io.leasehold.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
-import io.leasehold.testsupport.Ports;
 import io.leasehold.tools.WatchMainTest.Printed;
 import io.leasehold.tools.dump.DumpReader;
 import io.leasehold.tools.types.Item;
@@ -63,10 +62,9 @@ final class DumpMembersTest {
     @TempDir
     Path root;
 
-    private record Site(List<DurableNode> nodes, Leasehold client, Shell shell) {
+    private record Site(TestCluster nodes, Leasehold client, Shell shell) {
         void stop() {
-            client.close();
-            nodes.parallelStream().forEach(DurableNode::close);
+            nodes.close();
         }
 
         MapBuilder<Integer, String> map(String name) {
@@ -78,13 +76,9 @@ final class DumpMembersTest {
         return start(name, count, NodeOptions.ofMemory(64 << 20));
     }
 
-    /// The directories are `name` and the number of the node.
     private Site start(String name, int count, NodeOptions options) {
-        List<Integer> ports = Stream.generate(Ports::unused).limit(count).toList();
-        List<String> addresses = ports.stream().map(port -> "127.0.0.1:" + port).toList();
-        List<DurableNode> nodes = IntStream.range(0, count).mapToObj(node -> DurableNode.start(options.withNode(node)
-                .withDevice(options.device().withAddress("127.0.0.1", ports.get(node))), root.resolve(name + node), addresses)).toList();
-        sites.add(new Site(nodes, Leasehold.connect(String.join(",", addresses)), new Shell(String.join(",", addresses))));
+        TestCluster nodes = TestCluster.durable(root.resolve(name), count).options(_ -> options).startAll();
+        sites.add(new Site(nodes, nodes.connect(), new Shell(nodes.list())));
         return sites.getLast();
     }
 
@@ -148,18 +142,18 @@ final class DumpMembersTest {
         old.shell.ok("dump", root.resolve("running"));
         Instant before = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         old.shell.ok("restore", "--replace", root.resolve("running"));
-        assertThat(salvage(1, "stopped", "old0").err()).contains("a node is using it");
+        assertThat(salvage(1, "stopped", "old/node-0").err()).contains("a node is using it");
         old.stop();
         Instant after = Instant.now();
-        Map<Path, String> files = fingerprints("old0");
+        Map<Path, String> files = fingerprints("old/node-0");
 
-        Printed printed = salvage(0, "stopped", "old0");
+        Printed printed = salvage(0, "stopped", "old/node-0");
 
         assertThat(printed.err()).contains("group 1 of node 0 is as of");
         assertThat(Instant.parse(printed.out().strip().replaceAll(".*asOf\":\"|\"}", ""))).isBetween(before, after);
-        assertThat(salvage(2, "old0/dump", "old0").err()).contains("put it outside");
-        assertThat(salvage(1, "none", "old0/groups").err()).contains("no data directory");
-        assertThat(fingerprints("old0")).isEqualTo(files);
+        assertThat(salvage(2, "old/node-0/dump", "old/node-0").err()).contains("put it outside");
+        assertThat(salvage(1, "none", "old/node-0/groups").err()).contains("no data directory");
+        assertThat(fingerprints("old/node-0")).isEqualTo(files);
         Site fresh = start("fresh", 1);
         fresh.shell.ok("restore", root.resolve("stopped"));
         assertFilled(fresh);
@@ -167,7 +161,7 @@ final class DumpMembersTest {
 
     @Test
     void anIncompleteDumpSaysSo_andReplacesNoEarlierOne() throws IOException {
-        Site site = start("node", 1);
+        Site site = start("site", 1);
         var tape = site.client.object("tape", new Tape()).replicas(1).open();
         site.client.counter("counter").replicas(1).open().set(1);
         int hash = tape.apply("tear");
@@ -191,12 +185,12 @@ final class DumpMembersTest {
         old.map("everywhere").replicas(3).open().putAll(ENTRIES);
         old.map("spread").replicas(1).partitions(3).open().putAll(ENTRIES);
         old.client.counter("lonely").timeout(LONG).replicasOn(2).open().set(1);
-        old.nodes.get(2).close();
+        old.nodes.stop(2);
         old.map("everywhere").open().put(-1, "later");
 
         Printed running = old.shell.run("dump", root.resolve("running"));
         old.stop();
-        Printed stopped = salvage(7, "stopped", "old0", "old1");
+        Printed stopped = salvage(7, "stopped", "old/node-0", "old/node-1");
 
         assertThat(running.code()).as("%s", running).isEqualTo(7);
         assertThat(stopped.err()).contains("which lies on the nodes [2]");
@@ -209,24 +203,24 @@ final class DumpMembersTest {
         assertThat(fresh.map("spread").open().size()).isBetween(1, 199);
         fresh.shell.fails(1, "only part of it", "restore", "--replace", "--replicas", 1, root.resolve("stopped"));
 
-        salvage(0, "all", "old2", "old0", "old1");
+        salvage(0, "all", "old/node-2", "old/node-0", "old/node-1");
         fresh.shell.ok("restore", "--replace", "--replicas", 1, root.resolve("all"));
         assertThat(fresh.map("everywhere").open().get(-1)).isEqualTo("later");
         assertThat(Map.copyOf(fresh.map("spread").open())).isEqualTo(ENTRIES);
         fresh.stop();
-        assertThat(salvage(1, "mixed", "old0", "fresh0").err()).contains("another cluster");
+        assertThat(salvage(1, "mixed", "old/node-0", "fresh/node-0").err()).contains("another cluster");
     }
 
     @Tag("long")
     @Test
     void oneMemberLeadsToWhatTheClusterHasWithoutReplicas() {
-        Site site = start("node", 3);
+        Site site = start("site", 3);
         site.map("map").partitions(6).open().putAll(ENTRIES);
         Session cluster = site.client.session();
         try (Lease lease = cluster.acquireWrite(cluster.openOrCreate("memory", 8).address(), 8, LONG)) {
             lease.write(0, new byte[] {7});
         }
-        Shell member = new Shell(site.nodes.get(1).node().address());
+        Shell member = new Shell(site.nodes.node(1).endpoint());
 
         member.ok("dump", root.resolve("dump"));
         member.ok("restore", "--replace", root.resolve("dump"));
@@ -238,7 +232,7 @@ final class DumpMembersTest {
             lease.read(0, MemorySegment.ofArray(first));
         }
         assertThat(first).containsExactly(7);
-        try (Session own = Session.connect(site.nodes.get(1).node().address(), SessionOptions.defaults())) {
+        try (Session own = Session.connect(site.nodes.node(1).endpoint(), SessionOptions.defaults())) {
             own.openOrCreate("memory", 8);
         }
         member.fails(7, "lacks the cluster's memory 'memory'", "dump", root.resolve("hidden"));
@@ -248,16 +242,16 @@ final class DumpMembersTest {
     @Tag("long")
     @Test
     void aDamagedFileCostsNothing_orIsReported() throws IOException {
-        Site site = start("node", 1);
+        Site site = start("site", 1);
         var map = site.map("map").replicas(1).open();
         IntStream.range(0, 100).forEach(round -> map.set(0, round + "x".repeat(100_000)));
-        File snapshots = root.resolve("node0/groups/" + new UUID(1, 1) + "/sm").toFile();
+        File snapshots = root.resolve("site/node-0/groups/" + new UUID(1, 1) + "/sm").toFile();
         Await.until(LONG, "a snapshot", () -> snapshots.isDirectory() && snapshots.list().length == 2);
         map.set(0, "last");
         site.stop();
-        salvage(0, "whole", "node0");
+        salvage(0, "whole", "site/node-0");
         Set<Integer> codes = new HashSet<>();
-        for (Path file : fingerprints("node0").keySet().stream().filter(path -> path.toFile().isFile()).toList()) {
+        for (Path file : fingerprints("site/node-0").keySet().stream().filter(path -> path.toFile().isFile()).toList()) {
             byte[] bytes = Files.readAllBytes(file);
             byte[] flipped = Arrays.copyOf(bytes, Math.max(1, bytes.length));
             flipped[Math.min(bytes.length / 2, 200)] ^= 1;
@@ -267,7 +261,7 @@ final class DumpMembersTest {
                     Files.write(file, damaged);
                 }
                 Path dump = Files.createTempFile(root, "dump", "");
-                Printed printed = Shell.execute("dump", "--data", root.resolve("node0").toString(), dump.toString());
+                Printed printed = Shell.execute("dump", "--data", root.resolve("site/node-0").toString(), dump.toString());
                 codes.add(printed.code());
                 if (printed.code() == 0) {
                     assertThat(dump).as("%s", file).hasSameBinaryContentAs(root.resolve("whole"));
@@ -287,15 +281,15 @@ final class DumpMembersTest {
     @Tag("long")
     @Test
     void aGroupThatIsFarLargerThanItsFilesIsRead() throws IOException {
-        Site site = start("node", 1, NodeOptions.ofMemory(256 << 20));
+        Site site = start("site", 1, NodeOptions.ofMemory(256 << 20));
         var memory = site.client.memory("memory", 80 << 20).timeout(LONG).replicas(1).open();
         try (ExecutorService writers = Executors.newFixedThreadPool(64)) {
             LongStream.range(0, 10 << 10)
                     .forEach(pair -> writers.execute(() -> memory.write(pair * 8192 + 4095, MemorySegment.ofArray(new byte[] {1, 2}))));
         }
         site.stop();
-        Files.delete(root.resolve("node0/watermarks/1"));
-        salvage(7, "dump", "node0");
+        Files.delete(root.resolve("site/node-0/watermarks/1"));
+        salvage(7, "dump", "site/node-0");
         AtomicLong sum = new AtomicLong();
         try (InputStream in = Files.newInputStream(root.resolve("dump"))) {
             DumpReader.read(in, item -> {

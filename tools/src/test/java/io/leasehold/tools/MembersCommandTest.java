@@ -7,26 +7,25 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testkit.Await;
-import io.leasehold.testsupport.Ports;
 import io.leasehold.tools.WatchMainTest.Printed;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,28 +35,25 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class MembersCommandTest {
     private static final Duration LONG = Duration.ofSeconds(60);
-    private static final NodeOptions OPTIONS = NodeOptions.ofMemory(64 << 20);
 
-    private final List<Integer> ports = Stream.generate(Ports::unused).limit(4).toList();
-    private final List<String> addresses = ports.stream().map(port -> "127.0.0.1:" + port).toList();
-    private final String founders = String.join(",", addresses.subList(0, 3));
-    private final List<DurableNode> nodes = new ArrayList<>();
+    @AutoClose
+    private TestCluster cluster;
+    private List<String> addresses;
+    private String founders;
 
-    @TempDir
-    Path root;
-
-    @AfterEach
-    void stopNodes() {
-        nodes.parallelStream().forEach(DurableNode::close);
+    @BeforeEach
+    void chooseAddresses(@TempDir Path root) {
+        cluster = TestCluster.durable(root, 4);
+        addresses = cluster.addresses();
+        founders = cluster.list(0, 1, 2);
     }
 
-    private void start(int node, int members) {
-        NodeOptions options = OPTIONS.withNode(node).withDevice(OPTIONS.device().withAddress("127.0.0.1", ports.get(node)));
-        nodes.add(DurableNode.start(options, root.resolve("node-" + node), addresses.subList(0, members)));
+    private void found(int members) {
+        TestCluster.inParallel(cluster.nodes().subList(0, members), node -> node.start(addresses.subList(0, members)));
     }
 
     private void startFounders() {
-        List.of(0, 1, 2).forEach(node -> start(node, 3));
+        found(3);
         Await.until(LONG, "all have joined", () -> list().lines().stream().filter(line -> line.matches(".* active +yes .*")).count() == 3);
     }
 
@@ -80,7 +76,7 @@ final class MembersCommandTest {
         try (Leasehold client = Leasehold.connect(founders)) {
             client.counter("counter").timeout(LONG).replicas(3).open().set(1);
         }
-        nodes.getFirst().close();
+        cluster.stop(0);
 
         Printed listed = list();
         assertThat(listed.code()).as(listed.err()).isZero();
@@ -94,7 +90,7 @@ final class MembersCommandTest {
 
         assertThat(run("members", "add", "3", addresses.get(3), "--node", founders).code()).isZero();
         assertThat(list().out()).containsPattern("3 +" + addresses.get(3) + " +added +no");
-        start(3, 4);
+        cluster.start(3);
         assertThat(run("members", "remove", "0", "--node", founders)).isEqualTo(new Printed(0, "node 0 is removed\n", ""));
         assertThat(objects(JsonParser.parseString(run("members", "list", "--json", "--node", founders).out()), "members"))
                 .extracting(member -> member.get("node").getAsInt()).containsExactly(1, 2, 3);
@@ -102,7 +98,7 @@ final class MembersCommandTest {
 
     @Test
     void aMemberIsDrained_unlessAGroupWouldLackAReplica() {
-        List.of(0, 1).forEach(node -> start(node, 2));
+        found(2);
         Shell shell = new Shell(addresses.get(0) + "," + addresses.get(1));
         try (Leasehold client = Leasehold.connect(shell.nodes().toString())) {
             var single = client.counter("single").timeout(LONG).replicasOn(0).open();
@@ -116,7 +112,7 @@ final class MembersCommandTest {
             client.destroyCounter("double");
 
             assertThat(shell.ok("drain", 0)).contains("group 1 has moved (1 of 1)", "node 0 is no member any more");
-            assertThat(nodes.getFirst().whenEnded()).succeedsWithin(LONG);
+            assertThat(cluster.node(0).whenEnded()).succeedsWithin(LONG);
             assertThat(single.incrementAndGet()).isEqualTo(8);
         }
     }
@@ -154,7 +150,7 @@ final class MembersCommandTest {
                 assertThat(run("members", "remove", String.valueOf(node), "--node", founders).code()).isZero();
                 assertThat(client.members().list().stream().flatMap(member -> member.replicas().stream()))
                         .anyMatch(replica -> !replica.voters().contains(node));
-                nodes.get(node).close();
+                cluster.stop(node);
             }
             assertThat(client.counter("counter").timeout(LONG).replicas(1).open().incrementAndGet()).isOne();
         }
@@ -165,7 +161,7 @@ final class MembersCommandTest {
     @Test
     void aRemovalThatWouldLeaveNoMajorityIsRefused() {
         startFounders();
-        nodes.getLast().close();
+        cluster.stop(2);
 
         assertFails(run("members", "remove", "1", "--wait", "5", "--node", founders), 1, "without node 1, no majority");
         assertThat(run("members", "remove", "2", "--node", founders).code()).isZero();
@@ -173,7 +169,7 @@ final class MembersCommandTest {
 
     @Test
     void aDrainSaysIfAnotherCommandHasLeftAGroupShort() {
-        List.of(0, 1).forEach(node -> start(node, 2));
+        found(2);
         try (Leasehold client = Leasehold.connect(addresses.getFirst())) {
             client.counter("counter").timeout(LONG).replicas(2).open().set(1);
             client.members().remove(1);
@@ -183,7 +179,7 @@ final class MembersCommandTest {
 
     @Test
     void aDrainEndsAlthoughItsNumberIsGivenOutAgain() {
-        List.of(0, 1).forEach(node -> start(node, 2));
+        found(2);
         try (Leasehold client = Leasehold.connect(addresses.getFirst()); ExecutorService threads = Executors.newCachedThreadPool()) {
             client.counter("counter").timeout(LONG).replicasOn(1).open().set(1);
             Members members = client.members();
@@ -199,7 +195,7 @@ final class MembersCommandTest {
 
     @Test
     void membersThatNeverStartCostNoMajority_andAddingCanBeRepeated() {
-        start(0, 1);
+        found(1);
         Await.until(LONG, "it has joined", () -> list().out().contains("active"));
         for (int node : List.of(1, 2, 2)) {
             assertThat(run("members", "add", String.valueOf(node), addresses.get(node), "--node", founders).err()).isEmpty();
@@ -216,7 +212,7 @@ final class MembersCommandTest {
         startFounders();
         Printed printed = run("members", "remove", "1", "--node", addresses.get(1));
         assertThat(printed.code()).as(printed.err()).isZero();
-        assertThat(nodes.get(1).whenEnded()).succeedsWithin(LONG);
+        assertThat(cluster.node(1).whenEnded()).succeedsWithin(LONG);
         assertThat(list().out()).contains(addresses.get(0), addresses.get(2)).doesNotContain(addresses.get(1));
     }
 
@@ -227,14 +223,14 @@ final class MembersCommandTest {
         try (Leasehold client = Leasehold.connect(founders)) {
             client.counter("only copy").timeout(LONG).replicasOn(2).open().set(1);
         }
-        nodes.getLast().close();
+        cluster.stop(2);
         assertFails(run("members", "remove", "2", "--wait", "1", "--node", founders), 1, "node 2 is still leaving after 1 s");
         assertThat(list().out()).containsPattern(addresses.get(2) + " +leaving +no");
     }
 
     @Test
     void wrongChangesAreRefused() {
-        start(0, 1);
+        found(1);
         String node = addresses.getFirst();
         Await.until(LONG, "it has joined", () -> list().out().contains("active"));
         assertFails(run("members", "remove", "7", "--node", node), 2, "node 7 is no member");
@@ -253,7 +249,7 @@ final class MembersCommandTest {
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20))) {
             assertFails(run("members", "list", "--node", node.address().toString()), 1, "without --data");
         }
-        start(0, 3);
+        cluster.node(0).start(addresses.subList(0, 3));
         assertFails(list(), 1, "the cluster forms when most of them run");
         Printed status = run("status", "--node", addresses.getFirst());
         assertThat(status.code()).isZero();

@@ -15,7 +15,7 @@ import io.leasehold.benchmarks.report.Report;
 import io.leasehold.benchmarks.report.Results;
 import io.leasehold.benchmarks.report.Rounds;
 import io.leasehold.benchmarks.report.Trial;
-import io.leasehold.benchmarks.subject.DurableNodes;
+import io.leasehold.benchmarks.subject.LeaseholdQuorum;
 import io.leasehold.benchmarks.worker.Crowd;
 import io.leasehold.benchmarks.workload.HashChains;
 import io.leasehold.benchmarks.workload.HashChains.Step;
@@ -150,7 +150,7 @@ public final class ObjectsCommand implements Callable<Integer> {
         long[] local = TYPE.create();
         IntStream.range(0, HashChains.CHAINS).forEach(chain -> load.run(chain, step -> TYPE.apply(local, step)));
         Map<String, Long> digests = new LinkedHashMap<>(Map.of("serial, without nodes", TYPE.apply(local, HashChains.DIGEST)));
-        try (Host host = Host.create(); DurableNodes nodes = new DurableNodes(host, 0, 0)) {
+        try (Host host = Host.create(); LeaseholdQuorum nodes = new LeaseholdQuorum(host, 0, 0)) {
             nodes.applyOn(threads);
             ReplicationStage.startAll(nodes);
             nodes.awaitMembers();

@@ -1,7 +1,6 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.LeaseWork;
-import io.leasehold.benchmarks.process.Child;
 import io.leasehold.benchmarks.process.JavaServer;
 import io.leasehold.benchmarks.report.Bar;
 import io.leasehold.benchmarks.report.Cell;
@@ -26,7 +25,9 @@ import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
 import io.leasehold.structures.Protection;
+import io.leasehold.testsupport.Jvm;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -216,9 +217,9 @@ public final class ProtectionCommand implements Callable<Integer> {
     /// Rings that carry as much as leases do.
     private static void addRings(RunOptions.Setup setup, Worker worker, List<Trial> trials) throws Exception {
         Path file = setup.clients().sharedFile("ring");
-        Child echo = setup.resources().add(Child.java("ring-echo", setup.servers(), List.of("-Xmx64m"), RingEcho.class,
-                List.of(file.toString())));
-        echo.awaitOutput();
+        Child echo = setup.resources().add(setup.servers().start("ring-echo",
+                Jvm.of(RingEcho.class).options("-Xmx64m").arguments(file.toString()).command()));
+        echo.readLine();
         for (LeaseWork work : TRANSFERS) {
             trials.add(new Trial(RING, cell(work),
                     (nanos, sink) -> worker.perform(new RunRing(file.toString(), work.count(), nanos)).report(true, sink)));

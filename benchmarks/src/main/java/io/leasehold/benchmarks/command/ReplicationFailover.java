@@ -2,8 +2,8 @@ package io.leasehold.benchmarks.command;
 
 import com.google.common.math.Quantiles;
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.subject.DurableNodes;
 import io.leasehold.benchmarks.subject.EtcdCluster;
+import io.leasehold.benchmarks.subject.LeaseholdQuorum;
 import io.leasehold.benchmarks.worker.KillLeader;
 import io.leasehold.benchmarks.worker.RunCallers;
 import io.leasehold.benchmarks.worker.Worker;
@@ -34,7 +34,7 @@ record ReplicationFailover(Workload data, Link link, int kills, Duration turn, i
         List<Subject> subjects = new ArrayList<>();
         String own = ReplicationStage.replicated(link);
         try (ReplicationStage stage = new ReplicationStage(data)) {
-            DurableNodes nodes = stage.nodes(all -> all.startWith("--election-timeout", electionMillis + "ms"));
+            LeaseholdQuorum nodes = stage.nodes(all -> all.startWith("--election-timeout", electionMillis + "ms"));
             subjects.add(new Subject(own, nodes, stage.loadedClient(own, nodes.replicated(link)), new ArrayList<>()));
             Optional<EtcdCluster> etcd = stage.etcd("--election-timeout=" + electionMillis, "--heartbeat-interval=" + electionMillis / 10);
             if (etcd.isPresent()) {

@@ -1,8 +1,8 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.subject.DurableNodes;
 import io.leasehold.benchmarks.subject.EtcdCluster;
+import io.leasehold.benchmarks.subject.LeaseholdQuorum;
 import io.leasehold.benchmarks.worker.SweepMap;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Workload;
@@ -67,7 +67,7 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
 
     private Row measure(Workload data) throws Exception {
         try (ReplicationStage stage = new ReplicationStage(data)) {
-            DurableNodes nodes = stage.nodes();
+            LeaseholdQuorum nodes = stage.nodes();
             Worker client = stage.client(ReplicationStage.replicated(link), nodes.replicated(link));
             Cost loaded = new Cost(write(data, 0, nodes, client), restart(data, 0, nodes, client));
             double mebibytes = 0;
@@ -79,7 +79,7 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
     }
 
     /// Writes every entry, and returns the disk use of a node in MiB.
-    private static double write(Workload data, int version, DurableNodes nodes, Worker client) throws Exception {
+    private static double write(Workload data, int version, LeaseholdQuorum nodes, Worker client) throws Exception {
         long start = System.nanoTime();
         client.perform(new SweepMap(data, true, version, data.entries()));
         double seconds = (System.nanoTime() - start) / 1e9;
@@ -90,7 +90,7 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
         return mebibytes;
     }
 
-    private static double restart(Workload data, int version, DurableNodes nodes, Worker client) throws Exception {
+    private static double restart(Workload data, int version, LeaseholdQuorum nodes, Worker client) throws Exception {
         nodes.killAll();
         long start = System.nanoTime();
         ReplicationStage.startAll(nodes);

@@ -13,8 +13,8 @@ import io.leasehold.benchmarks.report.Report;
 import io.leasehold.benchmarks.report.Results;
 import io.leasehold.benchmarks.report.Rounds;
 import io.leasehold.benchmarks.report.Trial;
-import io.leasehold.benchmarks.subject.DurableNodes;
 import io.leasehold.benchmarks.subject.EtcdCluster;
+import io.leasehold.benchmarks.subject.LeaseholdQuorum;
 import io.leasehold.benchmarks.worker.RunCallers;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Connector;
@@ -89,7 +89,7 @@ record ReplicationSpeed(Workload data, List<Link> links, int rounds, Duration wa
 
     private Map<String, Connector> start(ReplicationStage stage, boolean writes) throws Exception {
         Map<String, Connector> subjects = new LinkedHashMap<>();
-        DurableNodes nodes = stage.nodes();
+        LeaseholdQuorum nodes = stage.nodes();
         for (Link link : links) {
             subjects.put(replicated(link), nodes.replicated(link));
             if (!writes) {

@@ -2,8 +2,8 @@ package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
-import io.leasehold.benchmarks.subject.DurableNodes;
 import io.leasehold.benchmarks.subject.EtcdCluster;
+import io.leasehold.benchmarks.subject.LeaseholdQuorum;
 import io.leasehold.benchmarks.subject.Peer;
 import io.leasehold.benchmarks.subject.ReplicatedRedis;
 import io.leasehold.benchmarks.worker.Crowd;
@@ -56,12 +56,12 @@ final class ReplicationStage implements AutoCloseable {
         }).toList());
     }
 
-    DurableNodes nodes() throws Exception {
+    LeaseholdQuorum nodes() throws Exception {
         return nodes(_ -> { });
     }
 
-    DurableNodes nodes(Consumer<DurableNodes> setUp) throws Exception {
-        DurableNodes nodes = new DurableNodes(host, data.entries(), data.valueBytes());
+    LeaseholdQuorum nodes(Consumer<LeaseholdQuorum> setUp) throws Exception {
+        LeaseholdQuorum nodes = new LeaseholdQuorum(host, data.entries(), data.valueBytes());
         setUp.accept(nodes);
         started(nodes);
         nodes.awaitMembers();

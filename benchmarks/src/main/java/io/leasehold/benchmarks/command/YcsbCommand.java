@@ -1,12 +1,13 @@
 package io.leasehold.benchmarks.command;
 
 import com.google.common.base.Splitter;
-import io.leasehold.benchmarks.process.Child;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
 import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.subject.YcsbBinding;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
+import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -83,8 +84,8 @@ public final class YcsbCommand implements Callable<Integer> {
         Splitter.on(' ').omitEmptyStrings().split("workload=" + CoreWorkload.class.getName() + " dataintegrity=true recordcount=" + records
                 + " operationcount=" + operations + " leasehold.nodes=" + node + " leasehold.link=" + link + " " + more)
                 .forEach(property -> arguments.addAll(List.of("-p", property)));
-        Child client = resources.add(Child.java("ycsb", host, List.of(), site.ycsb.Client.class, arguments));
-        String output = new String(client.output().readAllBytes(), StandardCharsets.UTF_8);
+        Child client = resources.add(host.start("ycsb", Jvm.of(site.ycsb.Client.class).arguments(arguments).command()));
+        String output = new String(client.process().getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         output.lines().filter(line -> line.contains("Throughput") || line.contains("Return=") || line.contains("99thPercentile"))
                 .filter(line -> !line.startsWith("[CLEANUP]")).forEach(line -> System.out.println(name + ": " + line));
         // YCSB ends with status 0 whatever has failed.
@@ -92,7 +93,7 @@ public final class YcsbCommand implements Callable<Integer> {
         long done = returned.stream().filter(line -> !line.group(1).equals("VERIFY"))
                 .mapToLong(line -> Long.parseLong(line.group(3))).sum();
         if (done < count || returned.stream().anyMatch(line -> !line.group(2).equals("OK"))) {
-            throw new IOException(name + " has operations that failed or did not run; " + client.complaint());
+            throw new IOException(name + " has operations that failed or did not run; " + client.describe());
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks.process;
 
+import io.leasehold.rig.Child;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -68,6 +69,11 @@ public record Host(Path directory, int processor) implements AutoCloseable {
     /// The same on one processor.
     public Host on(int number) {
         return new Host(directory, number);
+    }
+
+    /// Starts a program here, with its standard error in a log of this name.
+    public Child start(String name, List<String> program) throws IOException {
+        return new Child(new ProcessBuilder(placed(program)).redirectError(directory.resolve(name + ".log").toFile()));
     }
 
     /// A command line that runs `program` in its place.

@@ -1,10 +1,8 @@
 package io.leasehold.benchmarks.process;
 
+import io.leasehold.rig.Child;
 import io.leasehold.testsupport.Jvm;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +26,11 @@ public final class JavaServer implements AutoCloseable {
 
     /// Starts a JVM that prints a line once it can be reached, and ends when its standard input does.
     public static JavaServer start(String name, Host host, Jvm jvm) throws IOException {
-        Child child = Child.java(name, host, jvm);
-        BufferedReader output = new BufferedReader(new InputStreamReader(child.output(), StandardCharsets.UTF_8));
-        @Nullable String address = output.readLine();
+        Child child = host.start(name, jvm.command());
+        @Nullable String address = child.output().readLine();
         if (address == null) {
-            child.close();
-            throw new IOException(child.complaint());
+            child.dismiss();
+            throw new IOException(child.describe());
         }
         return new JavaServer(child, address);
     }
@@ -45,11 +42,11 @@ public final class JavaServer implements AutoCloseable {
 
     /// The number of its process.
     public long pid() {
-        return child.pid();
+        return child.process().pid();
     }
 
     @Override
     public void close() {
-        child.close();
+        child.dismiss();
     }
 }

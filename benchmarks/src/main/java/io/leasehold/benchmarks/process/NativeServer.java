@@ -1,5 +1,6 @@
 package io.leasehold.benchmarks.process;
 
+import io.leasehold.rig.Child;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,6 +22,16 @@ public final class NativeServer implements AutoCloseable {
     private static final long PAUSE_NANOS = 10_000_000;
     /// Where servers are that only root's PATH has.
     private static final List<String> MORE_PATH = List.of("/usr/sbin", "/usr/local/sbin");
+    /// Keeps a program that knows nothing of us: stops it when standard input ends. An interrupt from the keyboard goes to us
+    /// as well, and we end it in order.
+    private static final String KEEPER = """
+            trap '' INT
+            "$@" </dev/null &
+            program=$!
+            cat >/dev/null
+            kill "$program" 2>/dev/null
+            wait "$program"
+            """;
 
     private final Child child;
     private final String command;
@@ -57,12 +68,12 @@ public final class NativeServer implements AutoCloseable {
         Path path = find(program).orElseThrow(() -> new IOException(program + " is not installed"));
         List<String> command = new ArrayList<>(List.of(path.toString()));
         command.addAll(arguments);
-        Child child = Child.program(name, host, command);
+        Child child = host.start(name, Stream.concat(Stream.of("sh", "-c", KEEPER, "keeper"), command.stream()).toList());
         long start = System.nanoTime();
         while (!accepts(port)) {
             if (System.nanoTime() - start > START_NANOS_MAX) {
-                String complaint = child.complaint();
-                child.close();
+                String complaint = child.describe();
+                child.dismiss();
                 throw new IOException(program + " does not listen at port " + port + "; " + complaint);
             }
             LockSupport.parkNanos(PAUSE_NANOS);
@@ -81,7 +92,7 @@ public final class NativeServer implements AutoCloseable {
 
     /// The number of the server's own process, which a shell keeps.
     public long pid() {
-        return ProcessHandle.of(child.pid()).stream().flatMap(ProcessHandle::children)
+        return ProcessHandle.of(child.process().pid()).stream().flatMap(ProcessHandle::children)
                 .filter(process -> !process.info().command().orElse("").endsWith("/cat")).findFirst().orElseThrow().pid();
     }
 
@@ -96,12 +107,12 @@ public final class NativeServer implements AutoCloseable {
 
     /// Ends it as `kill -9` does.
     public void kill() {
-        ProcessHandle.of(child.pid()).stream().flatMap(ProcessHandle::children).forEach(ProcessHandle::destroyForcibly);
+        ProcessHandle.of(child.process().pid()).stream().flatMap(ProcessHandle::children).forEach(ProcessHandle::destroyForcibly);
         close();
     }
 
     @Override
     public void close() {
-        child.close();
+        child.dismiss();
     }
 }

@@ -1,13 +1,13 @@
 package io.leasehold.benchmarks.subject;
 
-import io.leasehold.benchmarks.process.Child;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.examples.lua.Lua;
+import io.leasehold.rig.Child;
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedReader;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,26 +33,26 @@ public final class LuaScript {
 
     /// Returns the nanoseconds that it takes under `lua5.4`.
     public long runPlain() throws IOException {
-        return time(Child.finite("lua5.4", host, List.of("lua5.4", arguments.getFirst(), arguments.getLast())));
+        return time("lua5.4", List.of("lua5.4", arguments.getFirst(), arguments.getLast()));
     }
 
     /// Returns the nanoseconds that it takes in the example, with 8 MiB resident.
     public long runOnArena(String node) throws IOException {
-        return time(Child.java("lua", host, List.of(), Lua.class,
-                List.of("--resident", "8m", "--node", node, arguments.getFirst(), arguments.getLast())));
+        return time("lua", Jvm.of(Lua.class).arguments("--resident", "8m", "--node", node).arguments(arguments).command());
     }
 
-    private long time(Child child) throws IOException {
-        try (child; BufferedReader lines = new BufferedReader(new InputStreamReader(child.output(), StandardCharsets.UTF_8))) {
+    private long time(String name, List<String> command) throws IOException {
+        Child child = host.start(name, command);
+        try (Closeable _ = child::dismiss; BufferedReader lines = child.output()) {
             boolean hasStarted = lines.readLine() != null;
             long start = System.nanoTime();
             String found = lines.readLine();
             long nanos = System.nanoTime() - start;
             if (!hasStarted || found == null) {
-                throw new IOException(child.complaint());
+                throw new IOException(child.describe());
             }
             if (result != null && !result.equals(found)) {
-                throw new IllegalStateException(child.name() + " printed " + found + ", and an earlier run " + result);
+                throw new IllegalStateException(name + " printed " + found + ", and an earlier run " + result);
             }
             result = found;
             return nanos;

@@ -1,9 +1,10 @@
 package io.leasehold.benchmarks.worker;
 
 import io.leasehold.benchmarks.QuietLogging;
-import io.leasehold.benchmarks.process.Child;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.rig.Child;
+import io.leasehold.testsupport.Jvm;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.ObjectInputStream;
@@ -17,11 +18,13 @@ public final class Worker implements AutoCloseable {
     record Failure(String text) implements Serializable {
     }
 
+    private final String name;
     private final Child child;
     private final ObjectOutputStream tasks;
     private final ObjectInputStream answers;
 
-    private Worker(Child child, ObjectOutputStream tasks, ObjectInputStream answers) {
+    private Worker(String name, Child child, ObjectOutputStream tasks, ObjectInputStream answers) {
+        this.name = name;
         this.child = child;
         this.tasks = tasks;
         this.answers = answers;
@@ -32,20 +35,20 @@ public final class Worker implements AutoCloseable {
     /// @param megabytes its heap at most
     /// @throws IOException with what the process complained about, if that fails
     public static Worker start(String name, Host host, long megabytes, Connector connector) throws IOException {
-        Child child = Child.java(name, host, options(megabytes), WorkerMain.class, List.of());
+        Child child = host.start(name, Jvm.of(WorkerMain.class).options(options(megabytes)).command());
         try {
-            ObjectOutputStream tasks = new ObjectOutputStream(child.input());
+            ObjectOutputStream tasks = new ObjectOutputStream(child.process().getOutputStream());
             tasks.writeObject(connector);
             tasks.flush();
-            ObjectInputStream answers = new ObjectInputStream(child.output());
+            ObjectInputStream answers = new ObjectInputStream(child.process().getInputStream());
             Object answer = answers.readObject();
             if (answer instanceof Failure failure) {
                 throw new IOException(name + " could not connect: " + failure.text());
             }
-            return new Worker(child, tasks, answers);
+            return new Worker(name, child, tasks, answers);
         } catch (IOException | ClassNotFoundException e) {
-            String complaint = child.complaint();
-            child.close();
+            String complaint = child.describe();
+            child.dismiss();
             throw new IOException(complaint, e);
         }
     }
@@ -67,11 +70,11 @@ public final class Worker implements AutoCloseable {
             tasks.flush();
             Object answer = answers.readObject();
             if (answer instanceof Failure failure) {
-                throw new IllegalStateException(child.name() + ": " + failure.text());
+                throw new IllegalStateException(name + ": " + failure.text());
             }
             return (R) answer;
         } catch (EOFException | ClassNotFoundException e) {
-            throw new IOException(child.complaint(), e);
+            throw new IOException(child.describe(), e);
         }
     }
 
@@ -81,6 +84,6 @@ public final class Worker implements AutoCloseable {
 
     @Override
     public void close() {
-        child.close();
+        child.dismiss();
     }
 }

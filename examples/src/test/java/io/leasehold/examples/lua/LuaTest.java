@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -124,19 +124,13 @@ final class LuaTest {
     void aReplicatedHeapOutlivesItsLeader() throws Exception {
         String script = script("local t = {} for i = 1, 6000 do t[i] = ('x'):rep(900) .. i end os.execute('echo') io.read() local sum = 0"
                 + " for i = 1, #t do t[i] = t[i]:reverse() sum = sum * 31 + t[i // 2 + 1]:byte() end print(sum, #table.concat(t))");
-        String members = String.join(",", Stream.generate(() -> "127.0.0.1:" + Ports.unused()).limit(3).toList());
-        for (int node = 0; node < 3; node++) {
-            started.add(Jvm.of("io.leasehold.lease.NodeMain").shortLived()
-                    .arguments(List.of("--memory", "128m", "--data", directory.resolve("" + node), "--node", node, "--members", members))
-                    .start());
-            assertThat(started.getLast().inputReader().readLine()).isNotNull();
-        }
         Outcome expected = finish(start(List.of("lua5.4", script)));
-        try (Leasehold client = Leasehold.connect(members)) {
-            Process lua = start(example(Lua.class, "--resident 1m --replicas 3 --node " + members, script));
+        try (TestCluster cluster = TestCluster.durable(directory, 3).memory(128 << 20).inProcesses().startAll()) {
+            Leasehold client = cluster.connect();
+            Process lua = start(example(Lua.class, "--resident 1m --replicas 3 --node " + cluster.list(), script));
             assertThat(lua.getInputStream().read()).isEqualTo('\n');
 
-            started.get(client.members().list().getFirst().replicas().getLast().leader()).destroyForcibly().waitFor();
+            cluster.kill(client.members().list().getFirst().replicas().getLast().leader());
 
             Outcome outcome = finish(lua);
             assertThat("\n" + outcome.out()).as(outcome.err()).isEqualTo(expected.out());

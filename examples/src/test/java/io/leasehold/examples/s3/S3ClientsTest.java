@@ -2,26 +2,20 @@ package io.leasehold.examples.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Closer;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.leasehold.examples.s3.Processes.Server;
-import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
-import io.leasehold.testkit.Await;
-import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,21 +32,17 @@ final class S3ClientsTest {
     @TempDir
     Path directory;
 
-    private final Processes processes = new Processes();
-
-    @AfterEach
-    void end() {
-        processes.close();
-    }
+    @AutoClose
+    private final Closer processes = Closer.create();
 
     /// The node holds the tree only once, so each client also needs the memory that the previous one has freed.
     @Test
     void eachClientRoundTripsTheTreeThroughTwoServers() throws Exception {
         Tree tree = Tree.create(directory.resolve("tree"), FILES, LARGE_BYTES);
         assertThat(tree.checksums()).hasSize(FILES).containsKeys("empty", "large é+&.bin");
-        String node = Processes.addressOf(processes.node("--memory", "900m", "--port", "0"));
-        Server first = processes.server("--node", node);
-        Server second = processes.server("--node", node);
+        String node = processes.register(TestCluster.inMemory(1).memory(900 << 20).inProcesses().startAll()).list();
+        ServerProcess first = ServerProcess.start(processes, "--node", node);
+        ServerProcess second = ServerProcess.start(processes, "--node", node);
         for (String program : PROGRAMS) {
             upload(tool(program, first), tree);
             assertDownloads(tool(program, second), tree);
@@ -67,36 +57,29 @@ final class S3ClientsTest {
     @Test
     void theEmbeddedNodeHoldsTheTreeUnderParallelUploads() throws Exception {
         Tree tree = Tree.create(directory.resolve("tree"), FILES, LARGE_BYTES);
-        Server server = processes.server();
+        ServerProcess server = ServerProcess.start(processes);
         tool("rclone", server).run("copy", "--retries=1", "--low-level-retries=1", "--transfers=16", "--s3-upload-concurrency=48",
                 tree.root(), "store:tree");
-        assertDownloads(tool("rclone", processes.server("--node", server.node())), tree);
-        server.process().getOutputStream().close();
-        assertThat(server.process().waitFor()).isZero();
+        assertDownloads(tool("rclone", ServerProcess.start(processes, "--node", server.node())), tree);
+        server.child().process().getOutputStream().close();
+        assertThat(server.child().process().waitFor()).isZero();
     }
 
     @Test
     void aReplicatedStoreSurvivesANodeAndItsServer() throws Exception {
         Tree tree = Tree.create(directory.resolve("tree"), 160, 17 << 20);
-        String members = Stream.generate(() -> "127.0.0.1:" + Ports.unused()).limit(3).collect(Collectors.joining(","));
-        List<Process> nodes = new ArrayList<>();
-        for (int node = 0; node < 3; node++) {
-            nodes.add(processes.node("--memory", "128m", "--data", directory.resolve("node" + node).toString(), "--node", "" + node,
-                    "--members", members));
-        }
-        for (Process node : nodes) {
-            Processes.addressOf(node);
-        }
-        try (Leasehold client = Leasehold.connect(members)) {
-            Await.until(Duration.ofMinutes(1), "all nodes have joined", () -> haveJoined(client));
-            Server first = processes.server("--node", members, "--replicas", "3");
+        TestCluster nodes = processes.register(TestCluster.durable(directory, 3).memory(128 << 20).inProcesses().startAll());
+        nodes.awaitFormed();
+        String members = nodes.list();
+        try (Leasehold client = nodes.connect()) {
+            ServerProcess first = ServerProcess.start(processes, "--node", members, "--replicas", "3");
             upload(tool("aws", first), tree);
-            first.process().destroyForcibly().waitFor();
+            first.child().kill();
             int leader = client.members().list().stream().flatMap(member -> member.replicas().stream()).filter(one -> one.group() > 0)
                     .mapToInt(Members.Replica::leader).filter(node -> node >= 0).findFirst().orElseThrow();
-            nodes.get(leader).destroyForcibly().waitFor();
+            nodes.kill(leader);
         }
-        Server second = processes.server("--node", members);
+        ServerProcess second = ServerProcess.start(processes, "--node", members);
         assertDownloads(tool("rclone", second), tree);
         tool("s3cmd", second).run(removal("s3cmd"));
         assertThat(new RawClient(second.port()).send("GET /").all("Bucket")).isEmpty();
@@ -106,7 +89,7 @@ final class S3ClientsTest {
     void clientsCopyInspectAndPresign() throws Exception {
         Path file = Tree.create(directory.resolve("tree"), 2, 17 << 20).root().resolve("empty");
         Files.write(file, new byte[17 << 20]);
-        Server server = processes.server("--memory", "256m");
+        ServerProcess server = ServerProcess.start(processes, "--memory", "256m");
         Tool aws = tool("aws", server);
         Tool s3cmd = tool("s3cmd", server);
         Tool rclone = tool("rclone", server);
@@ -135,15 +118,7 @@ final class S3ClientsTest {
         assertThat(aws.run("s3api", "list-multipart-uploads", "--bucket", "misc")).doesNotContain(upload);
     }
 
-    private static boolean haveJoined(Leasehold client) {
-        try {
-            return client.members().list().stream().allMatch(member -> member.state() == Members.State.ACTIVE);
-        } catch (NodeUnavailableException _) {
-            return false;
-        }
-    }
-
-    private Tool tool(String program, Server server) {
+    private Tool tool(String program, ServerProcess server) {
         return new Tool(program, directory, server.port());
     }
 

@@ -2,7 +2,7 @@ package io.leasehold.examples.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.examples.s3.Processes.Server;
+import com.google.common.io.Closer;
 import io.leasehold.examples.s3.RawClient.Reply;
 import io.leasehold.examples.s3.store.ObjectStore;
 import io.leasehold.structures.Codec;
@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,21 +25,17 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(300)
 final class S3ServersTest {
-    private final Processes processes = new Processes();
+    @AutoClose
+    private final Closer processes = Closer.create();
 
     /// The shape of a chunk's key.
     record Key(UUID blob, int position) {
     }
 
-    @AfterEach
-    void end() {
-        processes.close();
-    }
-
     @Test
     void chunksOfAbandonedUploadsAndKilledServersAreReclaimed() throws Exception {
-        Server survivor = processes.server("--memory", "64m", "--abandon-after", "1");
-        Server victim = processes.server("--node", survivor.node());
+        ServerProcess survivor = ServerProcess.start(processes, "--memory", "64m", "--abandon-after", "1");
+        ServerProcess victim = ServerProcess.start(processes, "--node", survivor.node());
         RawClient client = new RawClient(survivor.port());
         client.send("PUT /bucket");
         client.send("PUT /bucket/kept", "hello");
@@ -51,7 +47,7 @@ final class S3ServersTest {
                     () -> client.send("GET /bucket/open?uploadId=" + upload).status() == 404);
             put.getOutputStream().write(new byte[1 << 20]);
             Await.until(Duration.ofMinutes(1), "four chunks have arrived", () -> chunks.size() == 5);
-            victim.process().destroyForcibly().waitFor();
+            victim.child().kill();
             ObjectStore.open(nodes, "s3", 0, Duration.ofDays(1), () -> Instant.now().plus(Duration.ofMinutes(6)), UUID::randomUUID)
                     .reclaim();
             assertThat(chunks.keySet()).hasSize(1);
@@ -61,7 +57,7 @@ final class S3ServersTest {
 
     @Test
     void aFullStoreRefusesUploadsLosesNothingAndCanBeEmptied() throws IOException {
-        RawClient client = new RawClient(processes.server("--memory", "32m").port());
+        RawClient client = new RawClient(ServerProcess.start(processes, "--memory", "32m").port());
         client.send("PUT /bucket");
         List<byte[]> stored = new ArrayList<>();
         for (int size : List.of(4 << 20, 100_000, 10_000)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
@@ -37,16 +38,20 @@ final class CrowdedNodeTest {
 
     @TempDir
     Path root;
-    private SmallNodes nodes;
+    private TestCluster nodes;
 
     @BeforeEach
     void prepare() {
-        nodes = new SmallNodes(root, 1, "384m", List.of("-Xmx128m", "-XX:+UseG1GC"));
+        nodes = SmallNodeMain.cluster(root, 1, 384, List.of("-Xmx128m", "-XX:+UseG1GC"));
     }
 
     @AfterEach
     void close() {
         nodes.close();
+    }
+
+    private Leasehold connect(String principal) {
+        return nodes.client(nodes.list(), builder -> builder.principal(principal));
     }
 
     private static void inParallel(int count, IntConsumer action) {
@@ -58,28 +63,29 @@ final class CrowdedNodeTest {
 
     @Test
     void resultsThatAreKeptForRetriesMakeWay_alsoAfterARestart() throws IOException {
-        nodes.start();
-        try (Leasehold client = nodes.connect("docs")) {
+        nodes.startAll();
+        try (Leasehold client = connect("docs")) {
             for (int i = 0; i < 160; i++) {
                 try (var map = client.sortedMap("docs" + i % 4, KeyOrder.LONG, Codec.BYTES).replicas(1).timeout(LONG).open()) {
                     assertThat(map.put(1L, DOCUMENT)).isEqualTo(i < 4 ? null : DOCUMENT);
                 }
             }
         }
-        nodes.assertAliveWithinTheirSize();
-        nodes.start();
-        try (Leasehold client = nodes.connect("docs")) {
+        SmallNodeMain.assertAliveWithinTheirSize(nodes);
+        nodes.killAll();
+        nodes.startAll();
+        try (Leasehold client = connect("docs")) {
             assertThat(client.sortedMap("docs3", KeyOrder.LONG, Codec.BYTES).timeout(LONG).open().get(1L)).isEqualTo(DOCUMENT);
         }
-        nodes.assertAliveWithinTheirSize();
+        SmallNodeMain.assertAliveWithinTheirSize(nodes);
     }
 
     /// The removals are short requests with long responses.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBurstOfLongValuesIsSlowedButNotFailed(boolean isReplicated) throws IOException {
-        nodes.start();
-        try (Leasehold docs = nodes.connect("docs"); Leasehold shop = nodes.connect("shop")) {
+        nodes.startAll();
+        try (Leasehold docs = connect("docs"); Leasehold shop = connect("shop")) {
             var maps = docs.map("documents", Codec.INT, Codec.BYTES).events().timeout(LONG);
             var queues = shop.workQueue("mails", Codec.INT).timeout(LONG);
             var documents = (isReplicated ? maps.replicas(1) : maps).open();
@@ -90,21 +96,21 @@ final class CrowdedNodeTest {
             // The first principal's handle still has its responses kept.
             mails.add(1);
         }
-        nodes.assertAliveWithinTheirSize();
+        SmallNodeMain.assertAliveWithinTheirSize(nodes);
     }
 
     @Test
     void aNodeKeepsTheDescriptorsThatItsDiskNeeds() throws IOException {
-        nodes.limitDescriptors(320);
-        nodes.start();
-        assertThat(nodes.log()).contains("warning: its limit of 320 file descriptors allows about");
-        List<Leasehold> clients = new ArrayList<>(List.of(nodes.connect("")));
+        nodes.descriptors(320);
+        nodes.startAll();
+        assertThat(nodes.node(0).child().log()).contains("warning: its limit of 320 file descriptors allows about");
+        List<Leasehold> clients = new ArrayList<>(List.of(nodes.connect()));
         try {
             var stock = clients.getFirst().map("stock", Codec.INT, Codec.INT).replicas(1).timeout(LONG).open();
             stock.put(0, 0);
             assertThatThrownBy(() -> {
                 while (clients.size() < 200) {
-                    clients.add(nodes.connect(""));
+                    clients.add(nodes.connect());
                     clients.getLast().map("stock", Codec.INT, Codec.INT).timeout(LONG).open().put(clients.size(), 0);
                 }
             }).isInstanceOf(LeaseException.class).hasMessageContaining("near its limit of 320 file descriptors");

@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.replication.full.Tenant.Kind;
 import io.leasehold.replication.full.Tenant.Shape;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
@@ -49,12 +50,12 @@ final class FullNodeTest implements RunSeed.Reported {
     @TempDir
     Path root;
 
-    record Plan(int nodes, String memory, List<String> options, List<Shape> shapes) {
+    record Plan(int nodes, int mebibytes, List<String> options, List<Shape> shapes) {
         /// The memory is so large that what lives on the heap runs out of that first.
         static Plan of(String collector, Shape... shapes) {
             boolean isOnHeap = Stream.of(shapes).allMatch(shape -> shape.kind() != Kind.QUEUE
                     && (shape.kind() != Kind.MAP || (shape.expires() && (shape.hasEvents() || shape.replicas() > 0))));
-            return new Plan(1, isOnHeap ? "256m" : "48m", List.of("-Xmx96m", collector), List.of(shapes));
+            return new Plan(1, isOnHeap ? 256 : 48, List.of("-Xmx96m", collector), List.of(shapes));
         }
     }
 
@@ -85,11 +86,11 @@ final class FullNodeTest implements RunSeed.Reported {
             plans.add(Plan.of(i % 2 == 0 ? G1 : SERIAL, Stream.generate(() -> draw(random, mixed.get(random.nextInt(mixed.size())),
                     max -> (int) Math.pow(max, random.nextDouble()))).limit(4).toArray(Shape[]::new)));
         }
-        plans.add(new Plan(3, "256m", List.of("-Xmx96m", G1), List.of(new Shape(Kind.MAP, 1, 1, 3, true, false),
+        plans.add(new Plan(3, 256, List.of("-Xmx96m", G1), List.of(new Shape(Kind.MAP, 1, 1, 3, true, false),
                 shape(Kind.WORK_QUEUE, 1, 1000, 3), shape(Kind.SORTED_MAP, 8, 1000, 3))));
         // The heap is the one that the launcher gives.
-        plans.add(new Plan(1, "512m", List.of("-Xmx1024m", G1), List.of(shape(Kind.MAP, 8, 64 << 20, 1))));
-        plans.add(new Plan(1, "512m", List.of("-Xmx1024m", SERIAL), List.of(shape(Kind.MAP, 8, 64 << 20, 0))));
+        plans.add(new Plan(1, 512, List.of("-Xmx1024m", G1), List.of(shape(Kind.MAP, 8, 64 << 20, 1))));
+        plans.add(new Plan(1, 512, List.of("-Xmx1024m", SERIAL), List.of(shape(Kind.MAP, 8, 64 << 20, 0))));
         return plans.stream();
     }
 
@@ -102,11 +103,11 @@ final class FullNodeTest implements RunSeed.Reported {
     @ParameterizedTest
     @MethodSource("quickPlans")
     void aFullNodeRefuses_andGoesOn(Plan plan) throws Exception {
-        try (SmallNodes nodes = new SmallNodes(root, plan.nodes, plan.memory, plan.options)) {
-            nodes.start();
+        try (TestCluster nodes = SmallNodeMain.cluster(root, plan.nodes, plan.mebibytes, plan.options)) {
+            nodes.startAll();
             List<Integer> added;
             List<Long> sizes;
-            try (Leasehold client = nodes.connect("")) {
+            try (Leasehold client = nodes.connect()) {
                 List<Tenant> tenants = open(client, plan);
                 added = fill(tenants);
                 sizes = tenants.stream().map(Tenant::size).toList();
@@ -114,10 +115,11 @@ final class FullNodeTest implements RunSeed.Reported {
                     read(tenants.get(i), added.get(i));
                 }
                 renew(tenants, added, shape -> shape.replicas() == 0 && plan.shapes.stream().allMatch(one -> one.replicas() == 0));
-                nodes.assertAliveWithinTheirSize();
+                SmallNodeMain.assertAliveWithinTheirSize(nodes);
             }
             if (plan.shapes.stream().anyMatch(shape -> shape.replicas() > 0)) {
-                nodes.start();
+                nodes.killAll();
+                nodes.startAll();
                 checkAfterRestart(nodes, plan, added, sizes);
             }
         }
@@ -132,9 +134,9 @@ final class FullNodeTest implements RunSeed.Reported {
 
     @Test
     void aLongWriteIsTakenIfItFitsAlone_andIsOtherwiseRefusedAsTooLong() throws Exception {
-        try (SmallNodes nodes = new SmallNodes(root, 1, "256m", List.of("-Xmx96m", G1))) {
-            nodes.start();
-            try (Leasehold client = nodes.connect("")) {
+        try (TestCluster nodes = SmallNodeMain.cluster(root, 1, 256, List.of("-Xmx96m", G1))) {
+            nodes.startAll();
+            try (Leasehold client = nodes.connect()) {
                 RemoteHashMap<Integer, byte[]> map = client.map("m", Codec.INT, Codec.BYTES).replicas(1).open();
                 range(0, 3).forEach(key -> map.set(key, new byte[4 << 20]));
                 assertThatThrownBy(() -> map.set(3, new byte[16 << 20])).isInstanceOf(CapacityException.class).hasMessageContaining("-Xmx");
@@ -143,8 +145,8 @@ final class FullNodeTest implements RunSeed.Reported {
         }
     }
 
-    private static void checkAfterRestart(SmallNodes nodes, Plan plan, List<Integer> added, List<Long> sizes) throws Exception {
-        try (Leasehold client = nodes.connect("")) {
+    private static void checkAfterRestart(TestCluster nodes, Plan plan, List<Integer> added, List<Long> sizes) throws Exception {
+        try (Leasehold client = nodes.connect()) {
             List<Integer> kept = IntStream.range(0, added.size()).filter(i -> plan.shapes.get(i).replicas() > 0).boxed().toList();
             List<Tenant> tenants = kept.stream().map(i -> Tenant.open(client, "s" + i, plan.shapes.get(i))).toList();
             for (int i = 0; i < kept.size(); i++) {
@@ -152,7 +154,7 @@ final class FullNodeTest implements RunSeed.Reported {
                 read(tenants.get(i), added.get(kept.get(i)));
             }
             renew(tenants, kept.stream().map(added::get).toList(), _ -> true);
-            nodes.assertAliveWithinTheirSize();
+            SmallNodeMain.assertAliveWithinTheirSize(nodes);
         }
     }
 
@@ -215,10 +217,10 @@ final class FullNodeTest implements RunSeed.Reported {
     }
 
     private void assertDiesWithout(Purpose purpose, Shape shape) throws Exception {
-        try (SmallNodes nodes = new SmallNodes(root, 1, "256m", List.of("-Xmx64m", G1, SmallNodes.leavingOut(purpose)))) {
-            nodes.start();
-            Leasehold client = nodes.connect("");
-            CompletableFuture<Integer> ended = nodes.whenOneEnds();
+        try (TestCluster nodes = SmallNodeMain.cluster(root, 1, 256, List.of("-Xmx64m", G1, SmallNodeMain.leavingOut(purpose)))) {
+            nodes.startAll();
+            Leasehold client = nodes.connect();
+            CompletableFuture<Integer> ended = nodes.node(0).child().process().onExit().thenApply(Process::exitValue);
             Thread filler = Thread.ofVirtual().start(() -> {
                 try {
                     List<Integer> _ = fill(List.of(Tenant.open(client, "s", shape)));

@@ -1,13 +1,14 @@
 package io.leasehold.replication.raft;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.replication.TestCluster;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -46,13 +47,13 @@ final class DeposedFounderTest {
     /// Node 1 responds to node 0, which therefore starts its replica. It cannot reach node 0 in turn, so it starts none and never votes.
     @BeforeEach
     void startAFollowerWithoutALeader(@TempDir Path root) {
-        cluster = new TestCluster(root, 0);
+        cluster = TestCluster.durable(root, 0);
         List<String> addresses = List.of(cluster.reserve(), cluster.reserve(), cluster.reserve());
-        bystander = DurableNode.start(cluster.options(1), NodeSettings.DEFAULTS, cluster.directory(1),
+        bystander = DurableNode.start(cluster.node(1).options(), NodeSettings.DEFAULTS, cluster.node(1).directory(),
                 List.of("127.0.0.1:" + Ports.unused(), addresses.get(1), addresses.get(2)));
         cluster.start(0);
         session = Session.connect(addresses.getFirst(), SessionOptions.defaults());
-        peers = TestCluster.raw(session).peers();
+        peers = Replicas.raw(session).peers();
         Await.until(LONG, "node 0 runs its replica", () -> !replicas().isEmpty());
     }
 

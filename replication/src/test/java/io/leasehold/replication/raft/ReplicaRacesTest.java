@@ -1,12 +1,13 @@
 package io.leasehold.replication.raft;
 
-import static io.leasehold.replication.TestCluster.LONG;
+import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.google.common.reflect.Reflection;
 import io.leasehold.lease.DurableNode;
-import io.leasehold.replication.TestCluster;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.testkit.Await;
 import java.nio.file.Path;
@@ -24,12 +25,12 @@ final class ReplicaRacesTest {
 
     @Test
     void aReplicaThatRatisHasClosedStartsAgain_withItsData(@TempDir Path root) throws Exception {
-        try (TestCluster cluster = new TestCluster(root, 2)) {
+        try (TestCluster cluster = TestCluster.durable(root, 2).startAll()) {
             var client = cluster.connect();
             var map = client.map("map", Codec.INT, Codec.INT).timeout(LONG).replicasOn(0, 1).open();
             map.put(1, 1);
-            TestCluster.awaitInSync(client, GROUP, 0, 1);
-            DurableNode follower = cluster.node(1 - TestCluster.leader(client, GROUP));
+            Replicas.awaitInSync(client, GROUP, 0, 1);
+            DurableNode follower = cluster.node(1 - Replicas.leader(client, GROUP)).durable();
             Groups groups = (Groups) Wakeup.field(follower.getClass(), "groups").get(follower);
             RunningReplica closed = (RunningReplica) ((Map<?, ?>) Wakeup.field(Groups.class, "running").get(groups)).get(GROUP);
 

@@ -1,9 +1,9 @@
 package io.leasehold.checks;
 
-import static io.leasehold.checks.Nodes.Version.CURRENT;
-import static io.leasehold.checks.Nodes.Version.V0_1_0;
-import static io.leasehold.checks.Nodes.Version.V0_2_0;
-import static io.leasehold.checks.Nodes.Version.V0_3_0;
+import static io.leasehold.checks.Version.CURRENT;
+import static io.leasehold.checks.Version.V0_1_0;
+import static io.leasehold.checks.Version.V0_2_0;
+import static io.leasehold.checks.Version.V0_3_0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -23,6 +23,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
@@ -51,7 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class CrossVersionTest {
     static Stream<Arguments> deployments() {
         Stream<Arguments> all = Stream.of(Release.values()).flatMap(release -> Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> {
-            Nodes.Version old = Nodes.Version.of(release);
+            Version old = Version.of(release);
             return Stream.of(List.of(old), List.of(old, old), List.of(CURRENT), List.of(CURRENT, CURRENT), List.of(old, CURRENT))
                     .map(versions -> arguments(release, link, versions));
         }));
@@ -64,10 +65,10 @@ final class CrossVersionTest {
 
     @ParameterizedTest(name = "a client of {0} over {1} with nodes {2}")
     @MethodSource("deployments")
-    void eachClientWorksWithTheDataOfTheOther(Release release, Link link, List<Nodes.Version> versions) throws Exception {
-        try (Nodes nodes = Nodes.start(versions);
-                ReleasedClient released = ReleasedClient.of(release, Client.class, link, nodes.addresses());
-                Client current = new Client(link, nodes.addresses())) {
+    void eachClientWorksWithTheDataOfTheOther(Release release, Link link, List<Version> versions) throws Exception {
+        try (TestCluster nodes = Version.start(versions);
+                ReleasedClient released = ReleasedClient.of(release, Client.class, link, nodes.endpoints());
+                Client current = new Client(link, nodes.endpoints())) {
             released.run(Client.Step.STORE);
             current.run(Client.Step.READ_AND_CHANGE);
             released.run(Client.Step.READ_CHANGED);
@@ -103,10 +104,10 @@ final class CrossVersionTest {
 
     @ParameterizedTest(name = "over {0} with members {1}")
     @MethodSource("deploymentsOf030")
-    void aClientOf030AndACurrentOneShareEveryKind(Link link, List<Nodes.Version> versions, @TempDir Path directory) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(versions, directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.addresses());
-                AddedClient current = new AddedClient(link, nodes.addresses())) {
+    void aClientOf030AndACurrentOneShareEveryKind(Link link, List<Version> versions, @TempDir Path directory) throws Exception {
+        try (TestCluster nodes = Version.startDurable(versions, directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.endpoints());
+                AddedClient current = new AddedClient(link, nodes.endpoints())) {
             current.run(AddedClient.Step.WRITE_ROUND);
             for (AddedClient.Step step : List.of(AddedClient.Step.READ, AddedClient.Step.WRITE_ROUND, AddedClient.Step.PASS_LOCK)) {
                 released.run(step);
@@ -121,10 +122,10 @@ final class CrossVersionTest {
 
     @ParameterizedTest(name = "over {0} with nodes {1}")
     @MethodSource("deploymentsOf030")
-    void aCurrentClientReadsEveryVolatileKindThatOneOf030Stored(Link link, List<Nodes.Version> versions) throws Exception {
-        try (Nodes nodes = Nodes.start(versions);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.addresses());
-                AddedClient current = new AddedClient(link, nodes.addresses())) {
+    void aCurrentClientReadsEveryVolatileKindThatOneOf030Stored(Link link, List<Version> versions) throws Exception {
+        try (TestCluster nodes = Version.start(versions);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.endpoints());
+                AddedClient current = new AddedClient(link, nodes.endpoints())) {
             released.run(AddedClient.Step.STORE_VOLATILE);
             current.run(AddedClient.Step.READ_VOLATILE);
         }
@@ -132,8 +133,8 @@ final class CrossVersionTest {
 
     @Test
     void loadsAndJobsFallBackOrFailClearly_atANodeOf030(@TempDir Path directory) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(List.of(V0_3_0), directory);
-                Leasehold client = DurableClient.connect(Link.TCP, nodes.addresses())) {
+        try (TestCluster nodes = Version.startDurable(List.of(V0_3_0), directory);
+                Leasehold client = DurableClient.connect(Link.TCP, nodes.endpoints())) {
             var cache = client.cache("cache", Codec.INT, Codec.INT).maximumSize(10).open();
             assertThat(cache.get(1, _ -> 1)).isOne();
             assertThat(cache.getAll(List.of(1, 2), _ -> Map.of(2, 2))).isEqualTo(Map.of(1, 1, 2, 2));
@@ -173,8 +174,8 @@ final class CrossVersionTest {
     @Test
     @Tag("long")
     void aReleasedLeaderOfTheCatalogueIsNotAskedForAMapWithEvents(@TempDir Path directory) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(List.of(V0_2_0), directory);
-                Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
+        try (TestCluster nodes = Version.startDurable(List.of(V0_2_0), directory);
+                Leasehold client = Leasehold.connect(nodes.endpoints().getFirst().toString())) {
             var events = client.map("events", Codec.INT, Codec.INT).timeout(DurableData.TIMEOUT).events().replicas(1);
 
             assertThatIllegalArgumentException().isThrownBy(events::open).withMessageContaining("0.2.0");
@@ -185,9 +186,9 @@ final class CrossVersionTest {
     @Test
     @Tag("long")
     void groupsMoveOnlyOnceAllMembersAreUpgraded(@TempDir Path directory) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(List.of(V0_3_0, V0_3_0, V0_2_0), directory);
-                DurableClient current = new DurableClient(Link.TCP, nodes.addresses());
-                Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
+        try (TestCluster nodes = Version.startDurable(List.of(V0_3_0, V0_3_0, V0_2_0), directory);
+                DurableClient current = new DurableClient(Link.TCP, nodes.endpoints());
+                Leasehold client = Leasehold.connect(nodes.endpoints().getFirst().toString())) {
             GroupMoves moves = GroupMoves.of(client, DurableData.TIMEOUT, _ -> { });
             assertThatIllegalStateException().isThrownBy(moves::rebalance).withMessageContaining("0.2.0");
             assertThatIllegalArgumentException().isThrownBy(client.map("events", Codec.INT, Codec.INT).events().replicas(3)::open)
@@ -201,11 +202,11 @@ final class CrossVersionTest {
             assertThatIllegalStateException().isThrownBy(() -> moves.drain(2)).withMessageContaining("the nodes [2] run 0.2.0");
             assertThatIllegalArgumentException().isThrownBy(() -> moves.move(1, List.of(2, 1, 0))).withMessageContaining("0.2.0");
             client.counter("chosen").timeout(DurableData.TIMEOUT).replicasOn(0, 1, 2).open().set(1);
-            nodes.restart(2, V0_2_0);
+            nodes.node(2).release(V0_2_0.classPath()).start();
             current.awaitInSync();
 
             nodes.stop(2);
-            nodes.restart(2, V0_3_0);
+            nodes.node(2).release(V0_3_0.classPath()).start();
             current.awaitInSync();
             moves.move(1, List.of(2, 1, 0));
             current.run(DurableClient.Step.READ);
@@ -214,21 +215,22 @@ final class CrossVersionTest {
 
     @Test
     void aClusterOf020IsUpgradedAllAtOnce_andRefusesToGoNodeByNode(@TempDir Path directory) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(List.of(V0_2_0, V0_2_0), directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_2_0, DurableClient.class, Link.TCP, nodes.addresses());
-                DurableClient current = new DurableClient(Link.TCP, nodes.addresses())) {
+        try (TestCluster nodes = Version.startDurable(List.of(V0_2_0, V0_2_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_2_0, DurableClient.class, Link.TCP, nodes.endpoints());
+                DurableClient current = new DurableClient(Link.TCP, nodes.endpoints())) {
             writeInTurn(released, current);
             shareArenaAndLock(released, current);
             assertThatThrownBy(() -> replicateLocks(nodes, released, false)).hasMessageContaining("are of 0.2.0");
 
             nodes.stop(0);
-            assertThat(nodes.refusalOf(0, CURRENT)).contains("node 1 runs 0.2.0", "0.4.0", "0.3.0 first, or stop all");
-            nodes.restart(0, V0_2_0);
+            assertThatThrownBy(nodes.logsIn(directory).node(0).release(CURRENT.classPath())::start)
+                    .hasMessageContainingAll("exit code 1;", "node 1 runs 0.2.0", "0.4.0", "0.3.0 first, or stop all");
+            nodes.node(0).release(V0_2_0.classPath()).start();
             current.awaitInSync();
             nodes.stop(0);
             nodes.stop(1);
-            nodes.restart(0, CURRENT);
-            nodes.restart(1, CURRENT);
+            nodes.node(0).release(CURRENT.classPath()).start();
+            nodes.node(1).release(CURRENT.classPath()).start();
             current.awaitInSync();
 
             writeInTurn(released, current);
@@ -239,9 +241,9 @@ final class CrossVersionTest {
 
     /// Both clients work with nodes of 0.3.0, then with each mixture, and then with current nodes on the same directories.
     private static void upgrade(Path directory, Link link, int size, boolean awaitsLead) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(Collections.nCopies(size, V0_3_0), directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, DurableClient.class, link, nodes.addresses());
-                DurableClient current = new DurableClient(link, nodes.addresses())) {
+        try (TestCluster nodes = Version.startDurable(Collections.nCopies(size, V0_3_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, DurableClient.class, link, nodes.endpoints());
+                DurableClient current = new DurableClient(link, nodes.endpoints())) {
             writeInTurn(released, current);
             for (int node = 0; node < size; node++) {
                 int upgraded = node;
@@ -251,7 +253,7 @@ final class CrossVersionTest {
                     writeInTurn(released, current);
                     released.run(DurableClient.Step.OUTGROW_LOGS);
                 }
-                nodes.restart(upgraded, CURRENT);
+                nodes.node(upgraded).release(CURRENT.classPath()).start();
                 current.awaitInSync();
                 if (awaitsLead) {
                     Await.until(DurableData.TIMEOUT, "the upgraded node leads a group", () -> current.members().stream()
@@ -272,13 +274,13 @@ final class CrossVersionTest {
     }
 
     /// The last step of an upgrade. A client of 0.2.0 can still list the names, and has locks of its own.
-    private static void replicateLocks(Nodes nodes, ReleasedClient released, boolean awaitsHold) throws Exception {
-        EndpointAddress last = nodes.addresses().getLast();
+    private static void replicateLocks(TestCluster nodes, ReleasedClient released, boolean awaitsHold) throws Exception {
+        EndpointAddress last = nodes.endpoints().getLast();
         try (Leasehold client = Leasehold.connect(last.host() + ":" + last.port())) {
             client.members().replicateLocks(true);
             if (awaitsHold) {
                 assertThat(client.lock("replicated").tryLock(1, TimeUnit.MINUTES)).isTrue();
-                assertThat(client.describe("replicated").orElseThrow().replicas()).isEqualTo(nodes.addresses().size());
+                assertThat(client.describe("replicated").orElseThrow().replicas()).isEqualTo(nodes.endpoints().size());
             }
             client.workQueue("work", Codec.INT).replicas(1).timeout(DurableData.TIMEOUT).open().close();
             released.run(DurableClient.Step.LIST);
@@ -304,7 +306,7 @@ final class CrossVersionTest {
 
     @Test
     void aCurrentClientChecksIdentityItself_atAReleasedNode() throws Exception {
-        try (Nodes nodes = Nodes.start(List.of(V0_1_0)); Client client = new Client(Link.TCP, nodes.addresses())) {
+        try (TestCluster nodes = Version.start(List.of(V0_1_0)); Client client = new Client(Link.TCP, nodes.endpoints())) {
             Session session = client.session();
             NamedMemory page = session.openOrCreate("page", 4096);
             RemoteHashMap<Integer, Integer> stale = RemoteHashMap.open(session, "stock", Codec.INT, Codec.INT);
@@ -325,7 +327,7 @@ final class CrossVersionTest {
     @Tag("long")
     void newerLeaseOperationsFallBackOrFailClearly_atAReleasedNode() throws Exception {
         Duration term = Duration.ofSeconds(30);
-        try (Nodes nodes = Nodes.start(List.of(V0_1_0)); Client client = new Client(Link.TCP, nodes.addresses())) {
+        try (TestCluster nodes = Version.start(List.of(V0_1_0)); Client client = new Client(Link.TCP, nodes.endpoints())) {
             Session session = client.session();
             Lease lease = session.allocateLeased(16, term);
             lease.fetchAndAdd(0, 7);

@@ -13,6 +13,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.Rendezvous;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Memcached;
 import java.io.File;
@@ -59,7 +60,7 @@ final class LargeMixedClusterTest {
         Memcached memcached = closing(Memcached.start());
         MemcachedConf conf = new MemcachedConf(memcached.host(), memcached.port());
         Path file = Files.writeString(directory.resolve("memcached.conf"), conf.host() + "\n" + conf.port() + "\n");
-        Nodes released = closing(Nodes.start(List.of(Nodes.Version.V0_1_0), "--conf", file.toString(), "--cluster", ID));
+        TestCluster released = closing(Version.start(List.of(Version.V0_1_0), "--conf", file.toString(), "--cluster", ID));
         Rendezvous registry = closing(Rendezvous.memcached(conf, ID, WAIT));
         for (int number = 1; number < NODES; number++) {
             MemoryNode node = closing(MemoryNode.start(NodeOptions.ofMemory(1 << 20).withNode(number).withLimits(4, 64, 16)));
@@ -69,7 +70,7 @@ final class LargeMixedClusterTest {
         cluster.await(NODES, WAIT);
         Await.until(WAIT, "a node summarises", () -> registry.lookup("summary/header") != null);
         assertThat(nodesFoundByAReleasedClient(conf)).hasSize(NODES);
-        assertIdlingWorksAtTheReleasedNode(cluster, closing(Session.connect(released.addresses().getFirst(), SessionOptions.defaults())));
+        assertIdlingWorksAtTheReleasedNode(cluster, closing(Session.connect(released.endpoints().getFirst(), SessionOptions.defaults())));
 
         memcached.kill();
         memcached.restart();

@@ -3,27 +3,21 @@ package io.leasehold.checks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.lease.DurableNode;
-import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.Members;
 import io.leasehold.structures.StructureInfo;
-import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,19 +26,14 @@ import org.junit.jupiter.api.io.TempDir;
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class MigrationTest {
-    private static final NodeOptions OPTIONS = NodeOptions.ofMemory(128 << 20);
     /// What a dump has of the options of a map and three queues, which replicated ones do not store.
     private static final int OPTION_BYTES = 49 + 3 * 54;
 
-    private final List<DurableNode> cluster = new ArrayList<>();
+    @AutoClose
+    private TestCluster cluster;
 
     @TempDir
     Path directory;
-
-    @AfterEach
-    void stopCluster() {
-        cluster.parallelStream().forEach(DurableNode::close);
-    }
 
     private static String leasehold(int status, Object... arguments) throws IOException, InterruptedException {
         Process process = Jvm.of("io.leasehold.tools.LeaseholdMain").shortLived().arguments(List.of(arguments)).arguments("--timeout", "30")
@@ -55,28 +44,22 @@ final class MigrationTest {
     }
 
     private String startCluster() {
-        List<Integer> ports = Stream.generate(Ports::unused).limit(3).toList();
-        List<String> addresses = ports.stream().map(port -> "127.0.0.1:" + port).toList();
-        for (int node = 0; node < ports.size(); node++) {
-            cluster.add(DurableNode.start(OPTIONS.withNode(node).withDevice(OPTIONS.device().withAddress("127.0.0.1", ports.get(node))),
-                    directory.resolve("node-" + node), addresses));
-        }
-        return String.join(",", addresses);
+        cluster = TestCluster.durable(directory, 3).memory(128 << 20).startAll();
+        return cluster.list();
     }
 
     @Test
     void aDumpOfARunningReleasedNodeRestoresWholeIntoAReplicatedCluster() throws Exception {
         Path file = directory.resolve("dump");
         String members = startCluster();
-        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.V0_1_0));
-                ReleasedClient released = ReleasedClient.of(Release.V0_1_0, Client.class, Link.TCP, nodes.addresses());
-                Leasehold source = Leasehold.connect(nodes.addresses().getFirst().toString());
+        try (TestCluster nodes = Version.start(List.of(Version.V0_1_0));
+                ReleasedClient released = ReleasedClient.of(Release.V0_1_0, Client.class, Link.TCP, nodes.endpoints());
+                Leasehold source = Leasehold.connect(nodes.endpoints().getFirst().toString());
                 Leasehold target = Leasehold.connect(members)) {
             released.run(Client.Step.STORE);
-            assertThat(leasehold(2, "dump", "--node", nodes.addresses().getFirst(), file)).contains("name the structures");
-            leasehold(0, "dump", "--node", nodes.addresses().getFirst(), file, "map", "plain", "bounded", "acknowledged", "memory");
-            Await.until(Duration.ofSeconds(60), "all have joined",
-                    () -> target.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count() == 3);
+            assertThat(leasehold(2, "dump", "--node", nodes.endpoints().getFirst(), file)).contains("name the structures");
+            leasehold(0, "dump", "--node", nodes.endpoints().getFirst(), file, "map", "plain", "bounded", "acknowledged", "memory");
+            cluster.awaitFormed();
             leasehold(0, "restore", "--node", members, "--replicas", 3, file);
 
             assertHoldsTheSame(target, source);
@@ -91,11 +74,11 @@ final class MigrationTest {
     void aRunningMemberOf020IsScannedWithANote_andIsSentNoObject() throws Exception {
         Path file = directory.resolve("dump");
         String members = startCluster();
-        try (Nodes nodes = Nodes.startDurable(List.of(Nodes.Version.V0_2_0), directory.resolve("old"));
-                DurableClient source = new DurableClient(Link.TCP, nodes.addresses());
+        try (TestCluster nodes = Version.startDurable(List.of(Version.V0_2_0), directory.resolve("old"));
+                DurableClient source = new DurableClient(Link.TCP, nodes.endpoints());
                 Leasehold target = Leasehold.connect(members)) {
             source.run(DurableClient.Step.WRITE_ROUND);
-            Object old = nodes.addresses().getFirst();
+            Object old = nodes.endpoints().getFirst();
             assertThat(leasehold(7, "dump", "--node", old, file)).contains("not of one moment", "lacks the object 'journal'");
             leasehold(0, "restore", "--node", members, file);
             new DurableData(target, 1).assertStructuresHold(1);
@@ -129,8 +112,8 @@ final class MigrationTest {
     @Test
     void aDumpRestoresIntoAClusterWhoseNodesCannotListTheirNames() throws Exception {
         Path file = directory.resolve("dump");
-        try (Nodes nodes = Nodes.start(List.of(Nodes.Version.V0_1_0, Nodes.Version.V0_1_0))) {
-            String both = nodes.addresses().getFirst() + "," + nodes.addresses().getLast();
+        try (TestCluster nodes = Version.start(List.of(Version.V0_1_0, Version.V0_1_0))) {
+            String both = nodes.endpoints().getFirst() + "," + nodes.endpoints().getLast();
             leasehold(0, "put", "--node", both, "map", "key", "saved");
             leasehold(0, "dump", "--node", both, file, "map");
             leasehold(0, "put", "--node", both, "map", "key", "later");

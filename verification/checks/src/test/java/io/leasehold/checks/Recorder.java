@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.checks.DurableClient.Step;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,10 +24,10 @@ final class Recorder {
         Release release = Release.valueOf(words[0]);
         assertThat(directoryOf(release)).doesNotExist();
         Path scratch = Files.createTempDirectory(Project.MODULE.resolve("target"), "recording");
-        Nodes.Version version = Nodes.Version.of(release);
-        try (Nodes nodes = Nodes.startDurable(List.of(version), scratch);
-                ReleasedClient client = ReleasedClient.of(release, DurableClient.class, Link.TCP, nodes.addresses());
-                ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.addresses())) {
+        Version version = Version.of(release);
+        try (TestCluster nodes = Version.startDurable(List.of(version), scratch);
+                ReleasedClient client = ReleasedClient.of(release, DurableClient.class, Link.TCP, nodes.endpoints());
+                ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.endpoints())) {
             // The snapshots get the first round and claim, and the logs the second.
             added.run(AddedClient.Step.WRITE_ROUND);
             added.run(AddedClient.Step.PASS_LOCK);
@@ -38,15 +39,15 @@ final class Recorder {
                 added.run(step);
             }
             assertThat(Jvm.of("io.leasehold.tools.LeaseholdMain").classPath(version.classPath())
-                    .arguments(List.of("dump", "--node", nodes.addresses().getFirst(), scratch.resolve("dump"))).builder().inheritIO()
+                    .arguments(List.of("dump", "--node", nodes.endpoints().getFirst(), scratch.resolve("dump"))).builder().inheritIO()
                     .start().waitFor()).isZero();
             // The node dies before its clients can release anything.
-            nodes.kill();
+            nodes.killAll();
         }
         try (var out = new GZIPOutputStream(Files.newOutputStream(dumpOf(release)))) {
             Files.copy(scratch.resolve("dump"), out);
         }
-        pack(scratch.resolve("0"), directoryOf(release));
+        pack(scratch.resolve("node-0"), directoryOf(release));
     }
 
     static Path directoryOf(Release release) {

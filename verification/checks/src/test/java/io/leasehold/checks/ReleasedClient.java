@@ -1,15 +1,12 @@
 package io.leasehold.checks;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.trials.Child;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -21,19 +18,18 @@ final class ReleasedClient implements AutoCloseable {
     private static final Map<Program, Path> COMPILED = new HashMap<>();
 
     private final Child process;
-    private final BufferedReader output;
 
     private record Program(Release release, Class<?> main) {
     }
 
     private ReleasedClient(Child process) {
         this.process = process;
-        output = new BufferedReader(new InputStreamReader(process.output(), UTF_8));
     }
 
     static ReleasedClient of(Release release, Class<?> main, Link link, List<EndpointAddress> nodes) throws IOException {
         String classPath = Project.withLibraries(classes(new Program(release, main)), release.jar());
-        return new ReleasedClient(Child.start(Jvm.of(main).classPath(classPath).arguments(link.name()).arguments(nodes), Map.of()));
+        return new ReleasedClient(new Child(Child.small(Jvm.of(main)).classPath(classPath).arguments(link.name()).arguments(nodes)
+                .builder()));
     }
 
     private static synchronized Path classes(Program program) throws IOException {
@@ -58,7 +54,8 @@ final class ReleasedClient implements AutoCloseable {
     }
 
     void await(Enum<?> step) throws IOException {
-        assertThat(output.readLine()).as("the step that the released client completed; see its standard error").isEqualTo(step.name());
+        assertThat(process.output().readLine()).as("the step that the released client completed; see its standard error")
+                .isEqualTo(step.name());
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
@@ -83,14 +84,14 @@ final class ReleasedFilesTest {
     @Test
     void theDumpOf030RestoresWhole() throws Exception {
         // JCache needs an address.
-        try (Nodes nodes = Nodes.startDurable(List.of(Nodes.Version.CURRENT), directory);
-                Leasehold client = DurableClient.connect(Link.TCP, nodes.addresses())) {
+        try (TestCluster nodes = Version.startDurable(List.of(Version.CURRENT), directory);
+                Leasehold client = DurableClient.connect(Link.TCP, nodes.endpoints())) {
             DurableClient.awaitInSync(client, 1);
             restore(Release.V0_3_0, client);
             assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
             assertHoldsAdded(client, ROUNDS);
             DurableClient.assertArenaHolds(client);
-            new VolatileData(client, DurableClient.list(nodes.addresses())).assertHolds();
+            new VolatileData(client, DurableClient.list(nodes.endpoints())).assertHolds();
         }
     }
 

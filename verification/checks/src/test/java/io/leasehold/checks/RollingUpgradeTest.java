@@ -1,10 +1,11 @@
 package io.leasehold.checks;
 
-import static io.leasehold.checks.Nodes.Version.CURRENT;
-import static io.leasehold.checks.Nodes.Version.V0_3_0;
+import static io.leasehold.checks.Version.CURRENT;
+import static io.leasehold.checks.Version.V0_3_0;
 
 import io.leasehold.checks.UpgradeLoad.Step;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -31,15 +32,15 @@ final class RollingUpgradeTest {
     }
 
     private void upgrade(Link link, List<Integer> order) throws Exception {
-        try (Nodes nodes = Nodes.startDurable(List.of(V0_3_0, V0_3_0, V0_3_0), directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, UpgradeLoad.class, link, nodes.addresses());
-                UpgradeLoad current = new UpgradeLoad(link, nodes.addresses())) {
+        try (TestCluster nodes = Version.startDurable(List.of(V0_3_0, V0_3_0, V0_3_0), directory);
+                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, UpgradeLoad.class, link, nodes.endpoints());
+                UpgradeLoad current = new UpgradeLoad(link, nodes.endpoints())) {
             run(released, current, Step.LISTEN, Step.BEGIN, Step.ADVANCE);
             for (int node : order) {
                 nodes.stop(node);
                 // The other two need each other now, whatever their versions.
                 run(released, current, Step.ADVANCE);
-                nodes.restart(node, CURRENT);
+                nodes.node(node).release(CURRENT.classPath()).start();
                 current.awaitCaughtUp();
                 run(released, current, Step.ADVANCE);
             }

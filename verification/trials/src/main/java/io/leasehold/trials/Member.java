@@ -1,6 +1,7 @@
 package io.leasehold.trials;
 
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
 import io.leasehold.testkit.history.Operation;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +30,7 @@ final class Member implements AutoCloseable {
         long firstValue = (long) number << 48 | (long) processes++ << 32;
         Child started = Child.start(TrialClientMain.class, link, firstValue, fault);
         Diary mine = diary;
-        Thread.ofVirtual().name("diary of " + number).start(() -> mine.read(started.output()));
+        Thread.ofVirtual().name("diary of " + number).start(() -> mine.read(started.process().getInputStream()));
         return started;
     }
 
@@ -56,7 +57,7 @@ final class Member implements AutoCloseable {
 
     /// Whether it has a session and can be struck.
     boolean isAtWork() {
-        return child.isAlive() && !child.isStopped() && diary.works();
+        return child.isAlive() && !child.isPaused() && diary.works();
     }
 
     /// Puts a new process in the place of one that has died.

@@ -1,12 +1,11 @@
 package io.leasehold.trials;
 
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
+import io.leasehold.rig.TestNode;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.history.Operation;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,28 +69,14 @@ final class Torture implements AutoCloseable {
     }
 
     /// The node's process, and what it had in use when nobody had come yet.
-    private record Node(Child child, BufferedReader output, String address, String atFirst) {
-        static Node start() throws IOException {
-            Child child = Child.start(TrialNodeMain.class, NODE_MEBIBYTES, SESSION_TERM.toMillis());
-            BufferedReader output = new BufferedReader(new InputStreamReader(child.output(), StandardCharsets.UTF_8));
-            String address = output.readLine();
-            if (address == null) {
-                throw new IllegalStateException("the node does not come up: " + child.describe());
-            }
-            return new Node(child, output, address, counts(child, output));
-        }
-
-        private static String counts(Child child, BufferedReader output) throws IOException {
-            child.tell("");
-            return String.valueOf(output.readLine());
+    private record Node(Child child, String address, String atFirst) {
+        static Node start() {
+            TestNode only = TrialNodeMain.start(NODE_MEBIBYTES, SESSION_TERM).node(0);
+            return new Node(only.child(), only.endpoint().toString(), only.child().ask(""));
         }
 
         String inUse() {
-            try {
-                return counts(child, output);
-            } catch (IOException e) {
-                return e.getMessage();
-            }
+            return child.ask("");
         }
     }
 
@@ -138,7 +123,7 @@ final class Torture implements AutoCloseable {
                 findings.nodesKilled++;
             } else if (i == stopsNodeAt) {
                 stop(now.child, Disturbances.NODE);
-                await("the node goes on", () -> !now.child.isStopped());
+                await("the node goes on", () -> !now.child.isPaused());
                 disturbances.end(Disturbances.NODE);
                 findings.nodesStopped++;
             } else {
@@ -188,13 +173,13 @@ final class Torture implements AutoCloseable {
         }
         Duration longer = LEASE.compareTo(SESSION_TERM) > 0 ? LEASE : SESSION_TERM;
         long twice = longer.multipliedBy(2).toMillis();
-        child.stop(Duration.ofMillis(random.nextBoolean() ? twice + random.nextInt(200) : 1 + random.nextInt((int) twice)));
+        child.pause(Duration.ofMillis(random.nextBoolean() ? twice + random.nextInt(200) : 1 + random.nextInt((int) twice)));
     }
 
     /// Who can be struck; notes who can go on again.
     private List<Member> atWork() {
         for (int i = 0; i < crew.size(); i++) {
-            if (!crew.get(i).child().isStopped()) {
+            if (!crew.get(i).child().isPaused()) {
                 disturbances.end(i);
             }
         }
@@ -218,7 +203,7 @@ final class Torture implements AutoCloseable {
     }
 
     private void rest() throws IOException, InterruptedException {
-        await("nobody is stopped", () -> crew.stream().noneMatch(member -> member.child().isStopped()));
+        await("nobody is stopped", () -> crew.stream().noneMatch(member -> member.child().isPaused()));
         crew.forEach(Member::rest);
         for (Member member : crew) {
             if (!Await.holdsWithin(PATIENCE, () -> member.diary().rests() || !member.child().isAlive())) {

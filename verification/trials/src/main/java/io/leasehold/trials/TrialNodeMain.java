@@ -3,6 +3,10 @@ package io.leasehold.trials;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.rig.Child;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
+import io.leasehold.testsupport.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -12,8 +16,6 @@ import java.util.List;
 
 /// A memory node that is there to be killed: prints its address, then, for each line of its standard input, what it has in use; and
 /// ends with its parent.
-///
-/// Arguments: mebibytes of memory, milliseconds that a session lives without a sign of life.
 public final class TrialNodeMain {
     /// The line of input to which the node responds with only its free bytes.
     public static final String FREE_BYTES = "free";
@@ -21,11 +23,17 @@ public final class TrialNodeMain {
     private TrialNodeMain() {
     }
 
+    /// Starts one, at which a session lives for `sessionTerm` without a heartbeat.
+    public static TestCluster start(long mebibytes, Duration sessionTerm) {
+        return TestCluster.inMemory(1).memory(mebibytes << 20)
+                .inProcesses(_ -> Child.small(Jvm.of(TrialNodeMain.class)).arguments(List.of("--session-term", sessionTerm))).startAll();
+    }
+
     public static void main(String[] arguments) throws IOException {
-        NodeOptions options = NodeOptions.ofMemory(Long.parseLong(arguments[0]) << 20);
-        Duration sessionTerm = Duration.ofMillis(Long.parseLong(arguments[1]));
+        NodeOptions options = TestNode.optionsIn(arguments);
+        Duration sessionTerm = Duration.parse(TestNode.flag(arguments, "--session-term"));
         try (MemoryNode node = MemoryNode.start(options.withTerms(options.maxTerm(), sessionTerm))) {
-            System.out.println(node.address());
+            System.out.println("leasehold node 0 at " + node.address());
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 System.out.println(line.equals(FREE_BYTES) ? Long.toString(node.counts().freeBytes()) : inUse(node.counts()));

@@ -4,6 +4,7 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
+import io.leasehold.rig.Child;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.Mutation;
 import java.io.IOException;
@@ -98,24 +99,24 @@ public final class AttackMain implements Callable<Integer> {
             return 0;
         }
         // The attackers stand for other machines: they get a processor of their own, if there are two.
-        try (Neighbour victim = Neighbour.start(server, !anySpeed, arguments)) {
-            EndpointAddress node = EndpointAddress.parse(victim.line());
-            try (Neighbour honest = Neighbour.start(client, !anySpeed, node.toString())) {
+        try (Child victim = FirstProcessor.start(server, !anySpeed, arguments)) {
+            EndpointAddress node = EndpointAddress.parse(victim.readLine());
+            try (Child honest = FirstProcessor.start(client, !anySpeed, node.toString())) {
                 if (!anySpeed) {
-                    Neighbour.leaveTheirProcessor();
+                    FirstProcessor.leaveTheirProcessor();
                 }
                 return attack(attacks, new SplittableRandom(chosen), node, victim, honest);
             }
         }
     }
 
-    private int attack(List<Attack> attacks, SplittableRandom chance, EndpointAddress node, Neighbour victim, Neighbour honest) {
+    private int attack(List<Attack> attacks, SplittableRandom chance, EndpointAddress node, Child victim, Child honest) {
         speeds.clear();
         out.printf("%n%-34s %10s  %s%n", "attack", "tries", anySpeed ? "" : "speed of an honest session");
-        Await.until(START, "the honest client works", () -> Long.parseLong(honest.ask()) > 0);
+        Await.until(START, "the honest client works", () -> Long.parseLong(honest.ask("")) > 0);
         Await.until(START, "the honest client has its spare queue pairs",
-                () -> attacks.getFirst().needsStreams() || victim.ask().endsWith(" " + QUEUE_PAIRS + " queue pairs"));
-        String before = victim.ask();
+                () -> attacks.getFirst().needsStreams() || victim.ask("").endsWith(" " + QUEUE_PAIRS + " queue pairs"));
+        String before = victim.ask("");
         FirstProcessor processor = new FirstProcessor(List.of(victim.process(), honest.process()));
         boolean lives = true;
         Siege siege = new Siege(node, timeouts);
@@ -132,7 +133,7 @@ public final class AttackMain implements Callable<Integer> {
         }
         String[] after = {before};
         boolean clean = Await.holdsWithin(timeouts.cleanup(), () -> {
-            after[0] = victim.ask();
+            after[0] = victim.ask("");
             // Without the honest client the counts never return to what they were.
             return after[0].equals(before) || !honest.isAlive();
         }) && after[0].equals(before);
@@ -144,7 +145,7 @@ public final class AttackMain implements Callable<Integer> {
     }
 
     /// Attacks in turns, and notes how much slower the honest client was meanwhile.
-    private boolean compare(Attack attack, Siege siege, SplittableRandom chance, Neighbour honest, FirstProcessor processor) {
+    private boolean compare(Attack attack, Siege siege, SplittableRandom chance, Child honest, FirstProcessor processor) {
         double[] ratios = new double[TURNS];
         boolean lives = true;
         for (int i = 0; i < TURNS; i++) {
@@ -176,11 +177,11 @@ public final class AttackMain implements Callable<Integer> {
     }
 
     /// Rounds a second of their processor's time while `meanwhile` runs.
-    private static double speed(Neighbour honest, FirstProcessor processor, Runnable meanwhile) {
+    private static double speed(Child honest, FirstProcessor processor, Runnable meanwhile) {
         long start = processor.nanos();
-        long before = Long.parseLong(honest.ask());
+        long before = Long.parseLong(honest.ask(""));
         meanwhile.run();
-        return (Long.parseLong(honest.ask()) - before) * 1e9 / (processor.nanos() - start);
+        return (Long.parseLong(honest.ask("")) - before) * 1e9 / (processor.nanos() - start);
     }
 
     private int report(Siege siege, boolean lives, String leaks) {

@@ -4,6 +4,7 @@ import com.google.common.base.Stopwatch;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.trials.driver.Journal;
@@ -79,7 +80,7 @@ final class Application {
     void awaitProgress() {
         Map<Subject<?>, Long> before = Maps.toMap(subjects, subject -> subject.operations.sum());
         Uninterruptibles.sleepUninterruptibly(CALM);
-        before.forEach((subject, count) -> Await.until(Site.HANG, subject.name + " is used", () -> failed.contains(subject)
+        before.forEach((subject, count) -> Await.until(TestCluster.LONG, subject.name + " is used", () -> failed.contains(subject)
                 || subject.complaint != null || subject.operations.sum() > count
                 || (subject.replicas == 0 && !subject.recreates() && !subject.upheavals.isEmpty())));
     }
@@ -94,7 +95,7 @@ final class Application {
         stop();
         Stopwatch watch = Stopwatch.createStarted();
         for (Thread user : subjects.stream().flatMap(subject -> subject.threads.stream()).toList()) {
-            Uninterruptibles.joinUninterruptibly(user, Site.HANG.minus(watch.elapsed()));
+            Uninterruptibles.joinUninterruptibly(user, TestCluster.LONG.minus(watch.elapsed()));
             if (user.isAlive()) {
                 throw new AssertionError(user.getName() + " does not recover, at " + List.of(user.getStackTrace()));
             }

@@ -2,6 +2,7 @@ package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rig.Hidden;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;

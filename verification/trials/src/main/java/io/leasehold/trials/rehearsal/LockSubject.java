@@ -1,5 +1,6 @@
 package io.leasehold.trials.rehearsal;
 
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.testkit.Await;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +43,7 @@ final class LockSubject extends Subject<AutoCloseable> {
     @Override
     void checkAll(AutoCloseable unused, User user) {
         RemoteLock lock = user.client().lock(name);
-        Await.until(Site.HANG, "the lock is free", lock::tryLock);
+        Await.until(TestCluster.LONG, "the lock is free", lock::tryLock);
         lock.unlock();
     }
 }

@@ -4,6 +4,9 @@ import static io.leasehold.trials.rehearsal.Site.pass;
 
 import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rig.Directories;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Relay;
@@ -12,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -53,7 +57,7 @@ final class Operator implements Environment {
     @Override
     public Leasehold connect(int number) {
         boolean knowsOne = number == 1 && site.deployment.isDurable() && plan.seed() % 4 == 0;
-        return site.connect(Credentials.APPLICATION, knowsOne ? List.of(site.addresses().getLast()) : site.addresses());
+        return site.connect(Credentials.APPLICATION, knowsOne ? List.of(site.cluster.addresses().getLast()) : site.cluster.addresses());
     }
 
     @Override
@@ -90,19 +94,19 @@ final class Operator implements Environment {
     @Override
     public void carryOut(Plan.Step step) throws IOException {
         RandomGenerator random = new SplittableRandom(step.seed());
-        Node node = Plan.pick(site.nodes, random);
+        TestNode node = Plan.pick(site.nodes, random);
         Subject<?> subject = Plan.pick(subjects, random);
         // Most faults are shorter than the timeouts of sessions and handles.
         Duration time = Duration.ofMillis(random.nextInt(random.nextInt(4) == 0 ? 7000 : 1500));
         pass(Duration.ofMillis(random.nextInt(200)));
-        journal.note(step + " begins, with node " + node.number + " and " + time.toMillis() + " ms");
+        journal.note(step + " begins, with node " + node.number() + " and " + time.toMillis() + " ms");
         switch (step.action()) {
             case REBALANCE -> hastily(random, "rebalance", "--wait", 20);
-            case DRAIN -> takeOut(node, random, "drain", node.number, "--wait", 20);
+            case DRAIN -> takeOut(node, random, "drain", node.number(), "--wait", 20);
             case DISCARD -> discard(node, random);
             case REMOVE_MEMBER -> {
-                upheavals.loseVolatile("the removal of node " + node.number);
-                takeOut(node, random, "members", "remove", node.number, "--wait", 20);
+                upheavals.loseVolatile("the removal of node " + node.number());
+                takeOut(node, random, "members", "remove", node.number(), "--wait", 20);
             }
             case DUMP_AND_RESTORE -> dumpAndRestore(random, time);
             case COPY_AND_RESTORE -> copyAndRestore(time);
@@ -124,7 +128,8 @@ final class Operator implements Environment {
             case PAUSE -> during(time, node::pause, node::heal);
             case CUT -> during(time, node::cut, node::heal);
             case STRANGER -> stranger(node, time);
-            case WRONG_CLOCK -> during(time.plusSeconds(2), () -> node.skew = Duration.ofDays(random.nextBoolean() ? 1 : -1), node::heal);
+            case WRONG_CLOCK -> during(time.plusSeconds(2), () -> node.wallClock(
+                    InstantSource.offset(InstantSource.system(), Duration.ofDays(random.nextBoolean() ? 1 : -1))), node::heal);
             case BUSY_SCHEDULER -> occupyCarriers(time);
             case INTERRUPTS -> interruptUsers(random, time);
             case IDLE -> during(time.plus(IDLENESS), () -> subjects.forEach(one -> one.isResting = true),
@@ -145,7 +150,7 @@ final class Operator implements Environment {
     /// Runs a command, which the operator sometimes interrupts, or gives an unusual list of addresses.
     private int hastily(RandomGenerator random, Object... words) throws IOException {
         try (Relay tunnel = new Relay(site.nodes.getFirst().port())) {
-            List<String> all = site.addresses();
+            List<String> all = site.cluster.addresses();
             List<String> addresses = switch (random.nextInt(10)) {
                 case 0 -> List.of(Plan.pick(all, random));
                 case 1 -> all.reversed();
@@ -169,7 +174,7 @@ final class Operator implements Environment {
         List<List<String>> writes = List.of(List.of("put", own + "m", "k", "v"), List.of("remove", own + "m", "k"),
                 List.of("push", own + "q", "v"), List.of("pop", own + "q"), List.of("add", own + "c"));
         Stream.concat(reads.stream(), writes.stream()).filter(_ -> random.nextInt(3) == 0).forEach(words -> site.run(words.toArray()));
-        int _ = site.commands.runUntil(Duration.ofMillis(500), site.addresses(), "watch", subject.name);
+        int _ = site.commands.runUntil(Duration.ofMillis(500), site.cluster.addresses(), "watch", subject.name);
     }
 
     private void configure(Subject<?> subject, RandomGenerator random) {
@@ -177,30 +182,30 @@ final class Operator implements Environment {
         site.run("configure", subject.name, subject instanceof MapSubject ? "--maximum-size" : "--capacity", random.nextInt(1, 5000));
     }
 
-    private void stop(List<Node> some, boolean isAbrupt, Duration time) {
-        upheavals.loseVolatile("the stop of nodes " + Lists.transform(some, node -> node.number));
-        some.parallelStream().forEach(node -> node.stop(isAbrupt));
+    private void stop(List<TestNode> some, boolean isAbrupt, Duration time) {
+        upheavals.loseVolatile("the stop of nodes " + Lists.transform(some, TestNode::number));
+        TestCluster.inParallel(some, isAbrupt ? TestNode::kill : TestNode::stop);
         pass(time);
     }
 
     /// After exit status 0 the node may be switched off, without any loss.
-    private void takeOut(Node node, RandomGenerator random, Object... words) throws IOException {
+    private void takeOut(TestNode node, RandomGenerator random, Object... words) throws IOException {
         site.leaving.add(node);
         if (hastily(random, words) == 0) {
             repairs.gone.add(node);
-            node.stop(true);
+            node.kill();
             pass(Duration.ofMillis(300));
         }
     }
 
     /// The node may be down meanwhile, or only out of reach and then return.
-    private void discard(Node node, RandomGenerator random) {
-        upheavals.loseVolatile("the discarding of node " + node.number);
+    private void discard(TestNode node, RandomGenerator random) {
+        upheavals.loseVolatile("the discarding of node " + node.number());
         site.leaving.add(node);
         if (random.nextBoolean()) {
             node.cut();
         }
-        if (site.run("drain", node.number, "--discard", "--wait", 20) == 0) {
+        if (site.run("drain", node.number(), "--discard", "--wait", 20) == 0) {
             repairs.gone.add(node);
             pass(Duration.ofMillis(500));
             node.heal();
@@ -227,21 +232,21 @@ final class Operator implements Environment {
         }
     }
 
-    private void copyAndRestore(Duration time) throws IOException {
+    private void copyAndRestore(Duration time) {
         Span source = new Span();
         stop(site.nodes, false, Duration.ZERO);
         source.finish();
-        for (Node node : site.nodes) {
-            Site.copy(node.directory, Path.of(node.directory + ".copy"));
+        for (TestNode node : site.nodes) {
+            Directories.copy(node.directory(), site.cluster.backup(node.number()));
         }
-        site.nodes.forEach(Node::heal);
+        site.nodes.forEach(TestNode::heal);
         site.startAll(_ -> true);
         site.awaitMembers(repairs.observer, _ -> true);
         pass(time.plusSeconds(1));
         Upheaval restore = upheavals.begin("the restore of directories", source, subject -> subject.replicas > 0);
         stop(site.nodes, false, Duration.ZERO);
-        for (Node node : site.nodes) {
-            Site.copy(Path.of(node.directory + ".copy"), node.directory);
+        for (TestNode node : site.nodes) {
+            Directories.copy(site.cluster.backup(node.number()), node.directory());
         }
         restore.complete();
     }
@@ -256,12 +261,11 @@ final class Operator implements Environment {
     }
 
     /// A node of another cluster takes over the address, as after a mistake in DNS. No client or command may write to it.
-    private void stranger(Node node, Duration time) throws IOException {
+    private void stranger(TestNode node, Duration time) throws IOException {
         stop(List.of(node), true, Duration.ZERO);
         Path root = Files.createDirectory(site.root.resolve("other-" + files.incrementAndGet()));
         try (Site theirs = new Site(site.deployment, root, journal::note)) {
-            Node unused = theirs.nodes.set(node.number, node.successor(theirs.root.resolve("node")));
-            unused.close();
+            theirs.cluster.node(node.number()).moveTo(node.port());
             List<Subject<?>> twins = application.makeSubjects();
             new Repairs(theirs, new Upheavals(twins), journal).mend();
             Subject.User owner = new Subject.User(0, theirs.connect(Credentials.APPLICATION), false, new SplittableRandom(0));

@@ -39,7 +39,7 @@ final class Rehearsal implements Harness<Plan.Step> {
             rehearsal.application.stop();
             // Users that still work fail when the nodes stop.
             Optional<String> failure = journal.failure().map(text -> text + "\n" + rehearsal.application);
-            rehearsal.clients.forEach(Site::abandon);
+            rehearsal.clients.forEach(client -> Site.abandon(client::close));
             return failure;
         }
     }

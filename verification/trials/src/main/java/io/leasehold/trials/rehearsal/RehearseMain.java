@@ -1,6 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Stopwatch;
+import io.leasehold.rig.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +89,7 @@ final class RehearseMain implements Callable<Integer> {
             log.close();
         }
         if (failure.isEmpty()) {
-            Site.delete(root);
+            Directories.delete(root);
         }
         return failure.map(text -> text + "\n  the log and the nodes' files are in " + root);
     }

@@ -3,6 +3,9 @@ package io.leasehold.trials.rehearsal;
 import com.google.common.collect.Sets;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUsage;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.StructureInfo;
@@ -12,9 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
@@ -24,7 +25,7 @@ final class Repairs {
     private static final long USED_BYTES_MAX = 1 << 20;
 
     /// The nodes that have left the cluster, and are switched off.
-    final Set<Node> gone = ConcurrentHashMap.newKeySet();
+    final Set<TestNode> gone = ConcurrentHashMap.newKeySet();
     final Leasehold observer;
     private final Site site;
     private final Upheavals upheavals;
@@ -39,16 +40,16 @@ final class Repairs {
 
     /// Ends all faults, and makes the cluster whole.
     void mend() throws IOException {
-        for (Node node : site.nodes) {
+        for (TestNode node : site.nodes) {
             node.heal();
             if (node.hasEnded() && !site.leaving.contains(node)) {
-                throw new AssertionError("node " + node.number + " has died");
+                throw new AssertionError("node " + node.number() + " has died");
             }
         }
         if (site.deployment.isDurable()) {
             mendDurable();
         } else {
-            gone.forEach(node -> node.stop(false));
+            gone.forEach(TestNode::stop);
             if ((site.startAll(_ -> true) || !site.leaving.isEmpty()) && site.nodes.size() > 1) {
                 site.insist("rebalance");
             }
@@ -59,26 +60,25 @@ final class Repairs {
 
     private void mendDurable() throws IOException {
         site.startAll(node -> !site.leaving.contains(node));
-        for (Node node : Sets.difference(site.leaving, gone)) {
+        for (TestNode node : Sets.difference(site.leaving, gone)) {
             try {
                 site.startAll(node::equals);
-            } catch (CompletionException e) {
-                journal.note("node " + node.number + ", which may have left, does not start: " + e);
+            } catch (RuntimeException e) {
+                journal.note("node " + node.number() + ", which may have left, does not start: " + e);
             }
         }
         site.awaitMembers(observer, node -> !site.leaving.contains(node));
         // An operator finishes a removal that has begun.
-        for (Node node : site.leaving) {
+        for (TestNode node : site.leaving) {
             if (!gone.contains(node) && !isActive(node)) {
-                upheavals.loseVolatile("the end of the removal of node " + node.number);
-                site.insist("members", "remove", node.number);
+                upheavals.loseVolatile("the end of the removal of node " + node.number());
+                site.insist("members", "remove", node.number());
                 gone.add(node);
             }
         }
-        for (Node node : gone) {
-            node.stop(false);
-            Site.delete(node.directory);
-            site.insist("members", "add", node.number, node.address());
+        for (TestNode node : gone) {
+            node.wipe();
+            site.insist("members", "add", node.number(), node.address());
             site.startAll(node::equals);
         }
         site.awaitMembers(observer, _ -> true);
@@ -87,29 +87,20 @@ final class Repairs {
         }
     }
 
-    private boolean isActive(Node node) {
-        AtomicBoolean isActive = new AtomicBoolean();
-        Await.until(Site.HANG, "the members are known", () -> {
-            try {
-                isActive.set(observer.members().list().stream()
-                        .anyMatch(member -> member.node() == node.number && member.state() == Members.State.ACTIVE));
-                return true;
-            } catch (LeaseException _) {
-                return false;
-            }
-        });
-        return isActive.get();
+    private boolean isActive(TestNode node) {
+        return Replicas.await(observer::members, _ -> true, "the members are known", _ -> true).stream()
+                .anyMatch(member -> member.node() == node.number() && member.state() == Members.State.ACTIVE);
     }
 
     /// Destroys all structures, and waits until the nodes have their memory back.
     void destroyAll() {
         // A client that has yet to reconnect to a node would give up the name, and leave that node its memory.
-        Await.until(Site.HANG, "the operator's client reaches all nodes", this::reachesAll);
+        Await.until(TestCluster.LONG, "the operator's client reaches all nodes", this::reachesAll);
         destroy(found -> found.kind() != StructureInfo.Kind.LOCK);
         AtomicReference<List<NodeUsage>> last = new AtomicReference<>(List.of());
-        if (!Await.holdsWithin(Site.HANG, () -> {
+        if (!Await.holdsWithin(TestCluster.LONG, () -> {
             Site.pass(Duration.ofMillis(200));
-            List<NodeUsage> usage = observer.session().successor(Site.HANG).usage();
+            List<NodeUsage> usage = observer.session().successor(TestCluster.LONG).usage();
             last.set(usage);
             return usage.stream().allMatch(node -> node.memoryBytes() - node.freeBytes() < USED_BYTES_MAX);
         })) {
@@ -119,14 +110,14 @@ final class Repairs {
 
     private boolean reachesAll() {
         try {
-            return observer.session().successor(Site.HANG).usage().size() >= site.nodes.size();
+            return observer.session().successor(TestCluster.LONG).usage().size() >= site.nodes.size();
         } catch (LeaseException _) {
             return false;
         }
     }
 
     void destroy(Predicate<StructureInfo> isUnwanted) {
-        Await.until(Site.HANG, "the structures are destroyed", () -> tryDestroy(isUnwanted));
+        Await.until(TestCluster.LONG, "the structures are destroyed", () -> tryDestroy(isUnwanted));
     }
 
     private boolean tryDestroy(Predicate<StructureInfo> isUnwanted) {

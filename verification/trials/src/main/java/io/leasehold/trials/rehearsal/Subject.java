@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
@@ -219,7 +220,7 @@ abstract class Subject<H extends AutoCloseable> {
 
     /// Reads all that it holds through a new handle. What a restart has left in part is destroyed first, as the manual says.
     final void checkAll(User user) {
-        Await.until(Site.HANG, name + " can be read", () -> {
+        Await.until(TestCluster.LONG, name + " can be read", () -> {
             H handle = null;
             long begin = Span.now();
             try {

@@ -1,8 +1,9 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.base.Splitter;
+import io.leasehold.rig.Child;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.trials.Child;
 import java.io.BufferedOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -52,11 +52,22 @@ final class AotCache {
                 .options(isCreated ? List.of("-XX:AOTCache=" + file) : List.of("-XX:AOTMode=record", "-XX:AOTConfiguration=" + recording));
     }
 
+    /// Makes all later starts quicker, by recording which classes node 0 needs to recover, to follow and to lead.
+    void speedUp(TestCluster nodes) throws IOException {
+        nodes.inProcesses(_ -> applyTo(DurableNodeMain.jvm(1)));
+        nodes.kill(0);
+        nodes.start(0);
+        nodes.awaitMembers("node 0 leads again", list -> Group.leader(list) == 0);
+        nodes.stop(0);
+        create();
+        nodes.start(0);
+    }
+
     /// Makes the cache from what a JVM has recorded.
     void create() throws IOException {
-        try (Child creator = Child.start(Jvm.of(DurableNodeMain.class).classPath(classPath)
-                .options("-XX:AOTMode=create", "-XX:AOTConfiguration=" + recording, "-XX:AOTCache=" + file), Map.of())) {
-            String messages = new String(creator.output().readAllBytes(), StandardCharsets.UTF_8);
+        try (Child creator = new Child(Child.small(Jvm.of(DurableNodeMain.class)).classPath(classPath)
+                .options("-XX:AOTMode=create", "-XX:AOTConfiguration=" + recording, "-XX:AOTCache=" + file).builder())) {
+            String messages = new String(creator.process().getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (!Files.exists(file)) {
                 throw new IOException("the JVM has not created " + file + ": " + messages);
             }

@@ -1,6 +1,7 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +43,7 @@ final class Clients implements AutoCloseable {
         long[] before = IntStream.range(0, threads.size()).mapToLong(acknowledged::get).toArray();
         for (int client = 0; client < before.length; client++) {
             int which = client;
-            Await.until(Nodes.HANG, "client " + which + " goes on",
+            Await.until(TestCluster.LONG, "client " + which + " goes on",
                     () -> failure != null || acknowledged.get(which) >= before[which] + operations);
         }
         requireNoFailure();
@@ -52,7 +53,7 @@ final class Clients implements AutoCloseable {
     void finish() {
         close();
         for (Thread thread : threads) {
-            Uninterruptibles.joinUninterruptibly(thread, Nodes.HANG.multipliedBy(2));
+            Uninterruptibles.joinUninterruptibly(thread, TestCluster.LONG.multipliedBy(2));
             if (thread.isAlive()) {
                 throw new AssertionError(thread.getName() + " has outlasted its timeout at " + List.of(thread.getStackTrace()));
             }

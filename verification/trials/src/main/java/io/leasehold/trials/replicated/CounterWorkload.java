@@ -1,5 +1,6 @@
 package io.leasehold.trials.replicated;
 
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
@@ -17,9 +18,9 @@ final class CounterWorkload implements Workload {
     private final Report report;
     private History history = new History();
 
-    CounterWorkload(Nodes nodes, Report report) {
+    CounterWorkload(TestCluster nodes, Report report) {
         this.report = report;
-        counters = Stream.generate(() -> nodes.connect(Nodes.TCP).counter(NAME).timeout(Nodes.HANG).replicasOn(nodes.all()).open())
+        counters = Stream.generate(() -> nodes.connect().counter(NAME).timeout(TestCluster.LONG).replicasOn(nodes.all()).open())
                 .limit(2).toList();
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.trials.replicated;
 
+import io.leasehold.rig.TestCluster;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -11,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /// What happens to one file of a node while that is down.
@@ -29,22 +29,21 @@ enum Damage {
     private static final int CATALOGUE_ODDS = 5;
 
     void strike(Round round) throws IOException, InterruptedException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         List<Integer> order = round.nodesFrom(round.random().nextBoolean());
         int victim = order.getFirst();
-        Path group = nodes.groupDirectory(victim, this == STALE || round.random().nextInt(CATALOGUE_ODDS) > 0);
+        Path group = Group.directory(nodes.node(victim), this == STALE || round.random().nextInt(CATALOGUE_ODDS) > 0);
         Map<Path, byte[]> earlier = this == STALE ? readBeforeElection(round.nodes(), group) : Map.of();
         List<Integer> behind = round.leaveBareMajority(order);
-        nodes.child(victim).kill();
+        nodes.kill(victim);
         nodes.network().separate(order.subList(1, 1 + behind.size()));
 
         Path file = choose(group, earlier, round.random());
-        round.details().accept(nodes.directory(victim).relativize(file).toString());
+        round.details().accept(nodes.node(victim).directory().relativize(file).toString());
         inflict(file, earlier, round);
-        nodes.disk(victim).medium().syncAll();
-        nodes.start(victim);
-        Optional<String> refusal = nodes.awaitRefusal(victim);
-        if (refusal.isEmpty()) {
+        nodes.node(victim).disk().medium().syncAll();
+        String line = nodes.node(victim).launch().readLine();
+        if (!line.startsWith(DurableNodeMain.REFUSED)) {
             round.details().accept("it starts");
             round.report().harmlessDamages++;
             round.awaitWrites();
@@ -54,15 +53,15 @@ enum Damage {
         round.details().accept("it refuses");
         round.report().refusals++;
         // The node cannot know the name of each file that it lacks, or which of two that disagree is wrong.
-        if (!refusal.get().contains(file.toString()) && (this == FLIPPED || !refusal.get().contains(group.toString()))) {
-            throw new AssertionError("node " + victim + " does not name " + file + ": " + refusal.get());
+        if (!line.contains(file.toString()) && (this == FLIPPED || !line.contains(group.toString()))) {
+            throw new AssertionError("node " + victim + " does not name " + file + ": " + line);
         }
         nodes.network().heal();
-        nodes.replace(victim);
+        round.replace(victim);
     }
 
     /// Copies the files, and then has the group elect a leader, so that the vote changes too.
-    private static Map<Path, byte[]> readBeforeElection(Nodes nodes, Path group) throws IOException {
+    private static Map<Path, byte[]> readBeforeElection(TestCluster nodes, Path group) throws IOException {
         Map<Path, byte[]> copies = new HashMap<>();
         for (StoredFile kind : StoredFile.values()) {
             for (Path file : kind.in(group)) {
@@ -73,11 +72,11 @@ enum Damage {
                 }
             }
         }
-        int leader = nodes.awaitWhole();
+        int leader = Group.awaitWhole(nodes);
         nodes.network().isolate(leader, false);
-        nodes.awaitDeposed(leader);
+        Group.awaitDeposed(nodes, leader);
         nodes.network().heal();
-        nodes.awaitWhole();
+        Group.awaitWhole(nodes);
         return copies;
     }
 

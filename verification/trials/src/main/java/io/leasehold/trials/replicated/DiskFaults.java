@@ -1,8 +1,9 @@
 package io.leasehold.trials.replicated;
 
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.disk.Disk;
+import io.leasehold.rig.disk.Loss;
 import io.leasehold.testkit.Await;
-import io.leasehold.trials.disk.Disk;
-import io.leasehold.trials.disk.Loss;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,50 +28,50 @@ final class DiskFaults {
         int victim = round.victim(round.random().nextBoolean());
         int millis = round.random().nextInt(DELAY_MILLIS_MIN, DELAY_MILLIS_MAX);
         round.details().accept(millis + " ms");
-        round.nodes().disk(victim).slowDown(Duration.ofMillis(millis));
+        round.nodes().node(victim).disk().slowDown(Duration.ofMillis(millis));
         round.awaitHits(victim, SLOW_SYNCS);
         round.awaitWrites();
-        round.nodes().disk(victim).heal();
+        round.nodes().node(victim).disk().heal();
     }
 
     /// The others must serve meanwhile.
     static void hang(Round round, boolean hitsLeader) {
         int victim = round.victim(hitsLeader);
-        round.nodes().disk(victim).hangAfter(0);
+        round.nodes().node(victim).disk().hangAfter(0);
         round.awaitHits(victim, 1);
-        round.nodes().awaitDeposed(victim);
+        Group.awaitDeposed(round.nodes(), victim);
         round.awaitWrites();
-        round.nodes().disk(victim).heal();
+        round.nodes().node(victim).disk().heal();
     }
 
     /// The node must end by itself, and start when its disk is well again.
     static void fail(Round round, Consumer<Disk> fault) throws IOException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         int victim = round.victim(round.random().nextBoolean());
-        fault.accept(nodes.disk(victim));
+        fault.accept(nodes.node(victim).disk());
         round.awaitHits(victim, 1);
-        Await.until(Nodes.HANG, "node " + victim + " has ended by itself", () -> !nodes.child(victim).isAlive());
+        Await.until(TestCluster.LONG, "node " + victim + " has ended by itself", () -> !nodes.node(victim).child().isAlive());
         round.awaitWrites();
-        nodes.disk(victim).heal();
+        nodes.node(victim).disk().heal();
         if (round.random().nextBoolean()) {
             round.details().accept("its host is reset");
-            nodes.disk(victim).medium().losePower(Loss.partial(round.random()));
+            nodes.node(victim).disk().medium().losePower(Loss.partial(round.random()));
         }
-        nodes.restart(List.of(victim));
+        nodes.start(victim);
     }
 
     /// The follower must catch up, and the leader must get rid of the damaged file.
     static void flipSnapshot(Round round) throws IOException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         List<Integer> order = round.nodesFrom(true);
         nodes.network().isolate(order.getLast(), false);
         round.awaitPurge(order.getFirst());
-        Path file = StoredFile.SNAPSHOT.newestIn(nodes.groupDirectory(order.getFirst(), true));
+        Path file = StoredFile.SNAPSHOT.newestIn(Group.directory(nodes.node(order.getFirst()), true));
         Damage.flip(file, round.random().nextLong(Files.size(file)), round.random());
         byte[] damaged = Files.readAllBytes(file);
         nodes.network().heal();
-        nodes.awaitWhole();
-        Await.until(Nodes.HANG, file + " is rewritten or gone", () -> !holds(file, damaged));
+        Group.awaitWhole(nodes);
+        Await.until(TestCluster.LONG, file + " is rewritten or gone", () -> !holds(file, damaged));
     }
 
     private static boolean holds(Path file, byte[] bytes) {

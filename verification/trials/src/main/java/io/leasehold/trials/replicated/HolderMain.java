@@ -2,6 +2,7 @@ package io.leasehold.trials.replicated;
 
 import com.google.common.base.Verify;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import java.util.logging.LogManager;
@@ -14,9 +15,9 @@ public final class HolderMain {
     /// Takes the addresses of the nodes, and the name of the lock.
     public static void main(String[] arguments) {
         LogManager.getLogManager().reset();
-        try (Leasehold client = Leasehold.builder().nodes(arguments[0]).options(Nodes.TCP).connect()) {
+        try (Leasehold client = Leasehold.builder().nodes(arguments[0]).options(DurableNodeMain.TCP).connect()) {
             RemoteLock lock = client.lock(arguments[1]);
-            Verify.verify(Uninterruptibles.tryLockUninterruptibly(lock, Nodes.HANG), "the lock stays taken");
+            Verify.verify(Uninterruptibles.tryLockUninterruptibly(lock, TestCluster.LONG), "the lock stays taken");
             IO.println(lock.token());
             while (IO.readln() != null) {
                 IO.println(lock.isHeldByCurrentThread());

@@ -2,6 +2,7 @@ package io.leasehold.trials.replicated;
 
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteLock;
 import java.time.Duration;
 import java.util.List;
@@ -22,11 +23,11 @@ final class LockWorkload implements Workload {
     private final AtomicLong losses = new AtomicLong();
     private final Report report;
 
-    LockWorkload(Nodes nodes, Report report) {
+    LockWorkload(TestCluster nodes, Report report) {
         this.report = report;
         // A partition also cuts the addresses that the members give out, so a client needs all direct ones.
-        List<String> addresses = nodes.network().addresses();
-        locks = Stream.of(addresses, addresses.reversed()).map(order -> nodes.connect(order, Nodes.TCP).lock("lock")).toList();
+        List<String> addresses = nodes.addresses();
+        locks = Stream.of(addresses, addresses.reversed()).map(order -> nodes.client(String.join(",", order)).lock("lock")).toList();
     }
 
     @Override

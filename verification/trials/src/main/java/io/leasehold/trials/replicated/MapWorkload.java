@@ -5,6 +5,7 @@ import static io.leasehold.testkit.history.Operation.NONE;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
@@ -40,11 +41,11 @@ final class MapWorkload implements Workload {
     private History history = new History();
     private List<String> keys = List.of();
 
-    MapWorkload(Nodes nodes, int clients, SplittableRandom seeds, Report report) {
+    MapWorkload(TestCluster nodes, int clients, SplittableRandom seeds, Report report) {
         this.seeds = seeds;
         this.report = report;
-        nodes.connect(Nodes.TCP).map("map", Codec.UTF_8, Codec.LONG).timeout(Nodes.HANG).replicasOn(nodes.all()).open().close();
-        maps = IntStream.range(0, clients).mapToObj(client -> open(nodes.connect(Nodes.TCP), client == 0 ? IMPATIENT : Nodes.HANG))
+        nodes.connect().map("map", Codec.UTF_8, Codec.LONG).timeout(TestCluster.LONG).replicasOn(nodes.all()).open().close();
+        maps = IntStream.range(0, clients).mapToObj(client -> open(nodes.connect(), client == 0 ? IMPATIENT : TestCluster.LONG))
                 .toList();
     }
 
@@ -54,7 +55,7 @@ final class MapWorkload implements Workload {
             try {
                 return client.map("map", Codec.UTF_8, Codec.LONG).timeout(timeout).open();
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
-                if (spentMillis + timeout.toMillis() >= Nodes.HANG.toMillis()) {
+                if (spentMillis + timeout.toMillis() >= TestCluster.LONG.toMillis()) {
                     throw e;
                 }
             }

@@ -1,8 +1,11 @@
 package io.leasehold.trials.replicated;
 
+import com.google.common.primitives.Ints;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.GroupMoves;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
@@ -27,35 +30,37 @@ enum MoveFault {
     private static final int LENGTH_MILLIS_MAX = 4_000;
 
     void strike(Round round) throws IOException, InterruptedException {
-        Nodes nodes = round.nodes();
-        GroupMoves moves = nodes.moves();
+        TestCluster nodes = round.nodes();
+        Leasehold operator = nodes.connect();
+        GroupMoves moves = GroupMoves.of(operator, TestCluster.LONG, _ -> { });
         List<Integer> order = round.nodesFrom(round.random().nextBoolean());
         int spare = nodes.network().spare();
-        nodes.add(spare);
+        round.add(spare);
         nodes.awaitMembers("the spare is a voter of the catalogue", list -> list.stream().allMatch(member -> member.replicas().stream()
                 .anyMatch(replica -> replica.group() == 0 && replica.voters().contains(spare))));
         List<Integer> targets = Stream.concat(order.stream().skip(1), Stream.of(spare)).toList();
-        disturb(round, () -> moves.move(Nodes.GROUP, targets));
+        disturb(round, () -> moves.move(Group.NUMBER, targets));
         nodes.awaitMembers("the founder has deleted its replica", list -> list.stream().allMatch(Members.Member::isResponding)
-                && Nodes.leaderAt(list, order.getFirst()).isEmpty());
+                && Group.leaderAt(list, order.getFirst()).isEmpty());
         round.awaitWrites();
-        disturb(round, () -> moves.move(Nodes.GROUP, order));
+        disturb(round, () -> moves.move(Group.NUMBER, order));
         repeat(() -> moves.drain(spare));
-        nodes.wipe(spare);
+        operator.close();
+        round.wipe(spare);
     }
 
     private void disturb(Round round, Runnable move) throws IOException, InterruptedException {
         CompletableFuture<Void> moving = CompletableFuture.runAsync(() -> repeat(move), Thread::startVirtualThread);
         Thread.sleep(round.random().nextInt(DELAY_MILLIS_MAX));
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         List<Integer> all = IntStream.rangeClosed(0, nodes.network().spare()).boxed().toList();
         int victim = round.random().nextInt(all.size());
         round.details().accept((this == KILL_OF_ALL ? "all" : "node " + victim) + (moving.isDone() ? " after a move" : " in a move"));
         Duration length = Duration.ofMillis(round.random().nextInt(LENGTH_MILLIS_MIN, LENGTH_MILLIS_MAX));
         switch (this) {
             case PAUSE -> {
-                nodes.child(victim).stop(length);
-                Await.until(Nodes.HANG, "the pause is over", () -> !nodes.child(victim).isStopped());
+                nodes.node(victim).child().pause(length);
+                Await.until(TestCluster.LONG, "the pause is over", () -> !nodes.node(victim).child().isPaused());
             }
             case ISOLATION -> {
                 nodes.network().isolate(victim, round.random().nextBoolean());
@@ -63,12 +68,12 @@ enum MoveFault {
                 nodes.network().heal();
             }
             case KILL -> {
-                nodes.child(victim).kill();
-                nodes.restart(List.of(victim));
+                nodes.kill(victim);
+                nodes.start(victim);
             }
             case KILL_OF_ALL -> {
                 nodes.killAll();
-                nodes.restart(all);
+                nodes.start(Ints.toArray(all));
             }
         }
         moving.join();
@@ -76,7 +81,7 @@ enum MoveFault {
 
     /// An operator repeats a command that has found no leader.
     private static void repeat(Runnable command) {
-        Await.until(Nodes.HANG, "the catalogue has taken the command", () -> {
+        Await.until(TestCluster.LONG, "the catalogue has taken the command", () -> {
             try {
                 command.run();
                 return true;

@@ -38,7 +38,8 @@ public enum Mutant {
 
     /// The class path of such a node, which begins with a directory for the faulty class. A class loader of its own would not do, because
     /// Ratis loads the node's transport by name from its own.
-    String classPath(Path directory) throws IOException {
+    String classPath(Path root) throws IOException {
+        Path directory = root.resolve("mutant");
         return switch (this) {
             case NONE -> Jvm.CLASS_PATH;
             case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.LeaderLease.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);

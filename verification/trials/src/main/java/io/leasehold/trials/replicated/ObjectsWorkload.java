@@ -2,6 +2,7 @@ package io.leasehold.trials.replicated;
 
 import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.MutableGraph;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.ArenaBuilder;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -32,13 +33,13 @@ final class ObjectsWorkload implements Workload {
     private RemoteArena arena;
     private int turn;
 
-    ObjectsWorkload(Nodes nodes, RandomGenerator random) {
+    ObjectsWorkload(TestCluster nodes, RandomGenerator random) {
         this.random = random;
-        Leasehold client = nodes.connect(Nodes.TCP);
-        queue = client.priorityQueue("priorities", Codec.INT).timeout(Nodes.HANG).replicasOn(nodes.all()).open();
-        graph = client.graph("graph", Codec.INT).timeout(Nodes.HANG).replicasOn(nodes.all()).open();
+        Leasehold client = nodes.connect();
+        queue = client.priorityQueue("priorities", Codec.INT).timeout(TestCluster.LONG).replicasOn(nodes.all()).open();
+        graph = client.graph("graph", Codec.INT).timeout(TestCluster.LONG).replicasOn(nodes.all()).open();
         // The client must not try to flush it when the nodes have gone.
-        arenas = RemoteArena.builder(client.session()).named("arena").residentBytes(PAGES / 2L * PAGE_BYTES).timeout(Nodes.HANG)
+        arenas = RemoteArena.builder(client.session()).named("arena").residentBytes(PAGES / 2L * PAGE_BYTES).timeout(TestCluster.LONG)
                 .replicasOn(nodes.all());
         arena = arenas.open();
         arena.setRoot(arena.calloc(PAGES, PAGE_BYTES));

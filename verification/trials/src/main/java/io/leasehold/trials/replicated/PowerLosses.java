@@ -1,7 +1,9 @@
 package io.leasehold.trials.replicated;
 
+import com.google.common.primitives.Ints;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.disk.Loss;
 import io.leasehold.testkit.Await;
-import io.leasehold.trials.disk.Loss;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +30,7 @@ final class PowerLosses {
 
     static void inSync(Round round) throws IOException, InterruptedException {
         List<Integer> order = round.nodesFrom(true);
-        order.forEach(node -> round.nodes().disk(node).hangAfter(round.random().nextInt(SYNCS_SPARED_MAX)));
+        order.forEach(node -> round.nodes().node(node).disk().hangAfter(round.random().nextInt(SYNCS_SPARED_MAX)));
         awaitMajorityOrLeaderHung(round, order);
         cut(round, false);
         restart(round, order);
@@ -36,7 +38,7 @@ final class PowerLosses {
 
     static void inRename(Round round) throws IOException, InterruptedException {
         List<Integer> order = round.nodesFrom(true);
-        order.forEach(node -> round.nodes().disk(node).hangDirectories());
+        order.forEach(node -> round.nodes().node(node).disk().hangDirectories());
         awaitMajorityOrLeaderHung(round, order);
         cut(round, false);
         restart(round, order);
@@ -44,17 +46,17 @@ final class PowerLosses {
 
     /// A follower is writing many entries with one sync, or is taking over a snapshot.
     static void inCatchUp(Round round) throws IOException, InterruptedException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         List<Integer> order = round.nodesFrom(true);
         int follower = order.getLast();
         nodes.network().isolate(follower, false);
         if (round.random().nextBoolean()) {
             round.details().accept("by a snapshot");
             round.awaitPurge(order.getFirst());
-            nodes.disk(follower).hangAfter(round.random().nextInt(SYNCS_SPARED_MAX));
+            nodes.node(follower).disk().hangAfter(round.random().nextInt(SYNCS_SPARED_MAX));
         } else {
             round.awaitWrites();
-            nodes.disk(follower).hangAfter(0);
+            nodes.node(follower).disk().hangAfter(0);
         }
         nodes.network().heal();
         round.awaitHits(follower, 1);
@@ -64,10 +66,10 @@ final class PowerLosses {
 
     /// Each write needs the sync of a follower, which hangs, so no write may be acknowledged however often the leader sends it.
     static void afterReset(Round round) throws IOException, InterruptedException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         List<Integer> order = round.nodesFrom(true);
         List<Integer> followers = order.subList(1, order.size() - round.leaveBareMajority(order).size());
-        followers.forEach(node -> nodes.disk(node).hangAfter(0));
+        followers.forEach(node -> nodes.node(node).disk().hangAfter(0));
         round.awaitHits(followers.getFirst(), 1);
         for (int reset = 0; reset < RESETS; reset++) {
             followers.forEach(node -> nodes.network().reset(order.getFirst(), node));
@@ -79,31 +81,31 @@ final class PowerLosses {
     }
 
     static void twice(Round round) throws IOException, InterruptedException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         List<Integer> order = round.nodesFrom(true);
         cut(round, false);
         for (int node : order) {
-            nodes.disk(node).hangAfter(round.random().nextInt(2 * SYNCS_SPARED_MAX));
-            nodes.start(node);
+            nodes.node(node).disk().hangAfter(round.random().nextInt(2 * SYNCS_SPARED_MAX));
+            nodes.node(node).launch();
         }
-        Await.until(Nodes.HANG, "a sync hangs", () -> order.stream().anyMatch(node -> nodes.disk(node).hits() > 0
-                || !nodes.child(node).isAlive()));
+        Await.until(TestCluster.LONG, "a sync hangs", () -> order.stream().anyMatch(node -> nodes.node(node).disk().hits() > 0
+                || !nodes.node(node).child().isAlive()));
         cut(round, false);
         restart(round, order);
     }
 
     /// No further write may come after either, so the other nodes may have nothing more to sync.
     private static void awaitMajorityOrLeaderHung(Round round, List<Integer> order) {
-        Await.until(Nodes.HANG, "syncs hang", () -> round.nodes().disk(order.getFirst()).hits() > 0
-                || 2 * order.stream().filter(node -> round.nodes().disk(node).hits() > 0).count() >= order.size());
+        Await.until(TestCluster.LONG, "syncs hang", () -> round.nodes().node(order.getFirst()).disk().hits() > 0
+                || 2 * order.stream().filter(node -> round.nodes().node(node).disk().hits() > 0).count() >= order.size());
     }
 
     private static void cut(Round round, boolean isTotal) throws IOException, InterruptedException {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         nodes.killAll();
         for (int node : nodes.all()) {
-            nodes.disk(node).heal();
-            nodes.disk(node).medium()
+            nodes.node(node).disk().heal();
+            nodes.node(node).disk().medium()
                     .losePower(isTotal || round.random().nextInt(TOTAL_LOSS_ODDS) == 0 ? Loss.TOTAL : Loss.partial(round.random()));
         }
         nodes.network().heal();
@@ -112,7 +114,7 @@ final class PowerLosses {
     /// The old leader comes back last, when the others have written over whatever only it had.
     private static void restart(Round round, List<Integer> order) throws IOException {
         round.nodes().network().isolate(order.getFirst(), false);
-        round.nodes().restart(order);
+        round.nodes().start(Ints.toArray(order));
         round.awaitWrites();
         round.nodes().network().heal();
     }

@@ -1,7 +1,9 @@
 package io.leasehold.trials.replicated;
 
+import com.google.common.primitives.Ints;
+import io.leasehold.rig.Child;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
-import io.leasehold.trials.Child;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -15,25 +17,25 @@ final class ProcessFaults {
     private ProcessFaults() {
     }
 
-    static void kill(Round round, boolean hitsLeader) throws IOException, InterruptedException {
+    static void kill(Round round, boolean hitsLeader) {
         int victim = round.victim(hitsLeader);
-        round.nodes().child(victim).kill();
+        round.nodes().kill(victim);
         // Half of the nodes return during the election.
         if (round.random().nextBoolean()) {
             round.awaitWrites();
         }
-        round.nodes().start(victim);
+        round.nodes().node(victim).launch();
     }
 
-    static void pause(Round round, boolean hitsLeader) throws IOException {
-        Child victim = round.nodes().child(round.victim(hitsLeader));
-        victim.stop(Duration.ofMillis(round.random().nextInt(PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX)));
-        Await.until(Nodes.HANG, "the pause is over", () -> !victim.isStopped());
+    static void pause(Round round, boolean hitsLeader) {
+        Child victim = round.nodes().node(round.victim(hitsLeader)).child();
+        victim.pause(Duration.ofMillis(round.random().nextInt(PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX)));
+        Await.until(TestCluster.LONG, "the pause is over", () -> !victim.isPaused());
     }
 
     /// Waits until the partition has had its effect, which shows that no route leads round it.
     static void partition(Round round, boolean hitsLeader, boolean isOneWay) {
-        Nodes nodes = round.nodes();
+        TestCluster nodes = round.nodes();
         int victim = round.victim(hitsLeader);
         boolean isSilent = round.random().nextBoolean();
         if (isOneWay) {
@@ -42,27 +44,27 @@ final class ProcessFaults {
             nodes.network().isolate(victim, isSilent);
         }
         if (hitsLeader) {
-            nodes.awaitDeposed(victim);
+            Group.awaitDeposed(nodes, victim);
         } else {
             // The follower may have been handed the group just before the cut, and then nothing deposes it.
             nodes.awaitMembers("node " + victim + " has lost its leader",
-                    list -> Nodes.leaderAt(list, victim).filter(leader -> leader < 0 || leader == victim).isPresent());
+                    list -> Group.leaderAt(list, victim).filter(leader -> leader < 0 || leader == victim).isPresent());
         }
         round.awaitWrites();
         nodes.network().heal();
     }
 
-    static void replace(Round round, boolean hitsLeader) throws IOException, InterruptedException {
+    static void replace(Round round, boolean hitsLeader) throws IOException {
         int victim = round.victim(hitsLeader);
         if (round.random().nextBoolean()) {
-            round.nodes().child(victim).kill();
+            round.nodes().kill(victim);
         }
-        round.nodes().replace(victim);
+        round.replace(victim);
     }
 
-    static void killAll(Round round) throws IOException, InterruptedException {
+    static void killAll(Round round) {
         List<Integer> all = round.nodesFrom(true);
         round.nodes().killAll();
-        round.nodes().restart(all);
+        round.nodes().start(Ints.toArray(all));
     }
 }

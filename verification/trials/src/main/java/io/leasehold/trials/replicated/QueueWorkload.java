@@ -1,5 +1,6 @@
 package io.leasehold.trials.replicated;
 
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteQueue;
 import java.nio.ByteBuffer;
@@ -21,14 +22,14 @@ final class QueueWorkload implements Workload {
     private final AtomicLong added = new AtomicLong();
     private long taken;
 
-    QueueWorkload(Nodes nodes, Report report) {
+    QueueWorkload(TestCluster nodes, Report report) {
         this.report = report;
         producer = open(nodes);
         consumer = open(nodes);
     }
 
-    private static RemoteQueue<byte[]> open(Nodes nodes) {
-        return nodes.connect(Nodes.TCP).queue("queue", Codec.BYTES).capacity(CAPACITY).timeout(Nodes.HANG).replicasOn(nodes.all()).open();
+    private static RemoteQueue<byte[]> open(TestCluster nodes) {
+        return nodes.connect().queue("queue", Codec.BYTES).capacity(CAPACITY).timeout(TestCluster.LONG).replicasOn(nodes.all()).open();
     }
 
     private static byte[] element(long number) {

@@ -1,8 +1,8 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.base.Preconditions;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.rig.Directories;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.trials.driver.Harness;
 import io.leasehold.trials.driver.Journal;
@@ -29,8 +29,10 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     private final Plan plan;
+    private final Path root;
+    private final String classPath;
     private final Journal journal;
-    private final Nodes nodes;
+    private final TestCluster nodes;
     private final Consumer<String> progress;
     private final Report report;
     private final SplittableRandom random;
@@ -66,7 +68,9 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
         this.progress = progress;
         report = new Report(plan.seed());
         random = new SplittableRandom(plan.seed());
-        nodes = new Nodes(root, plan.replicas(), plan.mutant(), 1);
+        this.root = root;
+        classPath = plan.mutant().classPath(root);
+        nodes = DurableNodeMain.cluster(root, plan.replicas(), plan.mutant(), 1);
     }
 
     /// Runs it in a temporary directory, which stays if the cluster fails and is no mutant.
@@ -84,7 +88,7 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
             report.failure = journal.failure().orElse(null);
         }
         if (report.hasPassed() || plan.mutant() != Mutant.NONE) {
-            MoreFiles.deleteRecursively(root, RecursiveDeleteOption.ALLOW_INSECURE);
+            Directories.delete(root);
         } else {
             progress.accept("the data directories and logs of the nodes are in " + root);
         }
@@ -93,15 +97,15 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
 
     /// A further client, which closes with the cluster.
     public Leasehold connect() {
-        return nodes.connect(Nodes.TCP);
+        return nodes.connect();
     }
 
     @Override
     public void begin() throws IOException {
         if (plan.strikes().stream().anyMatch(Strike::needsDisks)) {
-            nodes.simulateDisks();
+            nodes.onSimulatedDisks();
         }
-        nodes.form();
+        nodes.startAll().awaitFormed();
         workloads = List.of(new MapWorkload(nodes, plan.clients(), random.split(), report), new CounterWorkload(nodes, report),
                 new QueueWorkload(nodes, report), new LockWorkload(nodes, report), new ObjectsWorkload(nodes, random.split()));
     }
@@ -113,7 +117,7 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
         clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList());
         clients.awaitProgress(random.nextInt(1, OPERATIONS_BEFORE_MAX));
         if (round == 1 && plan.rounds() >= ROUNDS_WORTH_A_CACHE) {
-            nodes.cacheClasses();
+            new AotCache(root, classPath).speedUp(nodes);
         }
         strike.carryOut(new Round(nodes, random.split(), clients, report, detail -> {
             stage += ", " + detail;
@@ -123,16 +127,16 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
 
     @Override
     public void recover(List<Strike> scene) throws IOException {
-        nodes.awaitWhole();
+        Group.awaitWhole(nodes);
         clients.awaitProgress(Round.OPERATIONS_AFTER);
         clients.finish();
         workloads.forEach(Workload::check);
         report.rounds++;
         scene.forEach(strike -> report.strikes.merge(strike, 1, Integer::sum));
         for (int node : nodes.all()) {
-            report.snapshots.addAll(StoredFile.SNAPSHOT.in(nodes.groupDirectory(node, true)));
-            report.segments.addAll(StoredFile.FULL_SEGMENT.in(nodes.groupDirectory(node, true)));
-            nodes.disk(node).medium().trim();
+            report.snapshots.addAll(StoredFile.SNAPSHOT.in(Group.directory(nodes.node(node), true)));
+            report.segments.addAll(StoredFile.FULL_SEGMENT.in(Group.directory(nodes.node(node), true)));
+            nodes.node(node).disk().medium().trim();
         }
         progress.accept(String.format(Locale.ROOT, "%6.1f s: passed %s", report.seconds(), stage));
     }
@@ -145,6 +149,7 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     @Override
     public void close() {
         clients.close();
+        nodes.killAll();
         nodes.close();
     }
 

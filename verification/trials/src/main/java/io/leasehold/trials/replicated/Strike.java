@@ -2,7 +2,7 @@ package io.leasehold.trials.replicated;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.Preconditions;
-import io.leasehold.trials.disk.Disk;
+import io.leasehold.rig.disk.Disk;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,12 +1,9 @@
 package io.leasehold.trials.soak;
 
 import io.leasehold.rdma.Link;
-import io.leasehold.trials.Child;
+import io.leasehold.rig.Child;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -42,7 +39,7 @@ final class ClientProcess implements AutoCloseable {
     }
 
     private void readResponses() {
-        try (BufferedReader output = new BufferedReader(new InputStreamReader(child.output(), StandardCharsets.UTF_8))) {
+        try (BufferedReader output = child.output()) {
             for (String line = output.readLine(); line != null; line = output.readLine()) {
                 dispatch(line);
             }
@@ -101,16 +98,8 @@ final class ClientProcess implements AutoCloseable {
         return isReady && !isKilled && !hasEnded;
     }
 
-    boolean isPaused() {
-        return child.isStopped();
-    }
-
-    void pause(Duration length) throws IOException {
-        child.stop(length);
-    }
-
-    ProcessHandle handle() {
-        return child.handle();
+    Child child() {
+        return child;
     }
 
     /// Sends SIGKILL, and waits until the process is dead.
@@ -118,7 +107,6 @@ final class ClientProcess implements AutoCloseable {
     public void close() {
         isKilled = true;
         child.close();
-        child.handle().onExit().join();
     }
 
     @Override

@@ -21,7 +21,7 @@ final class Driver {
     private final int number;
     private final int client;
     private final int thread;
-    private final Deployment deployment;
+    private final Targets targets;
     private final Ledger ledger;
     private final Tally tally;
     private final Random random;
@@ -38,21 +38,21 @@ final class Driver {
         boolean succeeds() throws InterruptedException;
     }
 
-    Driver(int number, Deployment deployment, Ledger ledger, Tally tally, long seed) {
+    Driver(int number, Targets targets, Ledger ledger, Tally tally, long seed) {
         this.number = number;
-        this.deployment = deployment;
+        this.targets = targets;
         this.ledger = ledger;
         this.tally = tally;
         client = number / Plan.THREADS;
         thread = number % Plan.THREADS;
         random = new Random(seed);
-        process = deployment.client(client);
+        process = targets.client(client);
     }
 
     /// Runs random operations until the load is over.
     void work(Load load) throws InterruptedException {
         while (!load.isOver() && !tally.hasFindings()) {
-            process = deployment.client(client);
+            process = targets.client(client);
             boolean works = process.isReady() && !load.isIdle(client);
             if (works) {
                 step(load.valueBytes(random));
@@ -89,7 +89,7 @@ final class Driver {
 
     /// Checks and removes the driver's keys, checks its counts, and destroys what it has abandoned.
     void removeOwnData() throws InterruptedException {
-        process = deployment.client(client);
+        process = targets.client(client);
         for (int index = 0; index < Plan.KEYS_PER_DRIVER; index++) {
             int key = ownKey(index);
             insist("read key " + key, () -> read(key));

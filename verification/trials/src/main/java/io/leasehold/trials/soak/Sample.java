@@ -12,10 +12,10 @@ record Sample(double seconds, long liveBytes, long usedBytes, long nodeThreads, 
         long clientDescriptors) {
     static final String CSV_HEADER = "seconds,live bytes,used bytes,node threads,node descriptors,client threads,client descriptors";
 
-    static Sample take(double seconds, Ledger ledger, Deployment deployment) throws IOException {
-        ProcessHandle node = deployment.node();
-        ProcessHandle client = deployment.client(0).handle();
-        return new Sample(seconds, ledger.liveBytes(), deployment.usedBytes(), count(node, "task"), count(node, "fd"),
+    static Sample take(double seconds, Ledger ledger, Targets targets) {
+        ProcessHandle node = targets.node();
+        ProcessHandle client = targets.client(0).child().process().toHandle();
+        return new Sample(seconds, ledger.liveBytes(), targets.usedBytes(), count(node, "task"), count(node, "fd"),
                 count(client, "task"), count(client, "fd"));
     }
 

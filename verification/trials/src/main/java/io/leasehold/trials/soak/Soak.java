@@ -33,7 +33,7 @@ final class Soak implements Harness<Disturbance> {
 
     private final Plan plan;
     private final Tally tally;
-    private final Deployment deployment;
+    private final Targets targets;
     private final SampleLog log;
     private final Consumer<String> progress;
     private final Ledger ledger = Ledger.empty();
@@ -53,10 +53,10 @@ final class Soak implements Harness<Disturbance> {
         void run(Driver driver) throws InterruptedException;
     }
 
-    private Soak(Plan plan, Tally tally, Deployment deployment, SampleLog log, Consumer<String> progress) {
+    private Soak(Plan plan, Tally tally, Targets targets, SampleLog log, Consumer<String> progress) {
         this.plan = plan;
         this.tally = tally;
-        this.deployment = deployment;
+        this.targets = targets;
         this.log = log;
         this.progress = progress;
         random = new Random(plan.seed());
@@ -65,10 +65,10 @@ final class Soak implements Harness<Disturbance> {
     /// Runs a soak. Its processes have ended when it returns, and also end if this JVM does.
     static Tally run(Plan plan, Consumer<String> progress) throws IOException {
         Tally tally = new Tally();
-        try (SampleLog log = new SampleLog(plan.directory()); Deployment deployment = new Deployment(plan, tally)) {
-            Thread hook = new Thread(deployment::close);
+        try (SampleLog log = new SampleLog(plan.directory()); Targets targets = new Targets(plan, tally)) {
+            Thread hook = new Thread(targets::close);
             Runtime.getRuntime().addShutdownHook(hook);
-            Soak soak = new Soak(plan, tally, deployment, log, progress);
+            Soak soak = new Soak(plan, tally, targets, log, progress);
             try {
                 TrialDriver.run(soak, soak.scenes(), tally.journal());
             } finally {
@@ -94,13 +94,13 @@ final class Soak implements Harness<Disturbance> {
 
     @Override
     public void begin() throws IOException, InterruptedException {
-        initialBytes = deployment.usedBytes();
+        initialBytes = targets.usedBytes();
         for (int client = 0; client < Plan.CLIENTS; client++) {
-            deployment.startClient(client);
+            targets.startClient(client);
         }
-        drivers = IntStream.range(0, Plan.DRIVERS).mapToObj(number -> new Driver(number, deployment, ledger, tally, random.nextLong()))
+        drivers = IntStream.range(0, Plan.DRIVERS).mapToObj(number -> new Driver(number, targets, ledger, tally, random.nextLong()))
                 .toList();
-        require("the clients did not start", deployment::isUndisturbed);
+        require("the clients did not start", targets::isUndisturbed);
         working = start(drivers, driver -> driver.work(load));
         require("the clients make no progress", () -> tally.operations(Response.Outcome.ACKNOWLEDGED) >= FILL_OPERATIONS);
         firstDueNanos = System.nanoTime() + plan.interval().toNanos();
@@ -110,11 +110,11 @@ final class Soak implements Harness<Disturbance> {
     public void carryOut(Disturbance next) throws IOException, InterruptedException {
         // The schedule is fixed, so a disturbance that has to wait does not prolong the run.
         long dueNanos = firstDueNanos + disturbances * plan.interval().toNanos();
-        require("a client did not start for " + next, () -> System.nanoTime() - dueNanos >= 0 && !deployment.isBlocked(next));
+        require("a client did not start for " + next, () -> System.nanoTime() - dueNanos >= 0 && !targets.isBlocked(next));
         if (!tally.hasFindings()) {
             load.beforeDisturbance(next.client());
             Thread.sleep(random.nextInt(BURST_MILLIS_MIN, BURST_MILLIS_MAX));
-            deployment.inflict(next);
+            targets.inflict(next);
         }
     }
 
@@ -126,7 +126,7 @@ final class Soak implements Harness<Disturbance> {
 
     @Override
     public void end() throws IOException, InterruptedException {
-        require("the clients did not recover from the last disturbance", deployment::isUndisturbed);
+        require("the clients did not recover from the last disturbance", targets::isUndisturbed);
         load.end();
         join(working);
         join(start(drivers, Driver::removeOwnData));
@@ -182,8 +182,8 @@ final class Soak implements Harness<Disturbance> {
             if (System.nanoTime() - deadlineNanos > 0) {
                 return false;
             }
-            deployment.restoreIfDue();
-            if (System.nanoTime() - nextSampleNanos >= 0 && !deployment.isNodePaused()) {
+            targets.restoreIfDue();
+            if (System.nanoTime() - nextSampleNanos >= 0 && !targets.isNodePaused()) {
                 sample();
             }
             Thread.sleep(TICK);
@@ -193,7 +193,7 @@ final class Soak implements Harness<Disturbance> {
 
     private void sample() throws IOException {
         long nowNanos = System.nanoTime();
-        Sample sample = Sample.take((nowNanos - startNanos) / 1e9, ledger, deployment);
+        Sample sample = Sample.take((nowNanos - startNanos) / 1e9, ledger, targets);
         log.add(sample);
         usedBytes = sample.usedBytes();
         nextSampleNanos = nowNanos + SAMPLE_NANOS;

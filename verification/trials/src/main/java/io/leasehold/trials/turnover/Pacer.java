@@ -20,12 +20,12 @@ final class Pacer {
 
     private final AtomicLong steps = new AtomicLong();
     private final AtomicLong slowestNanos = new AtomicLong();
-    private final AtomicBoolean isStopped = new AtomicBoolean();
+    private final AtomicBoolean isPaused = new AtomicBoolean();
     private final CompletableFuture<Void> ended;
 
     Pacer(Runnable step) {
         ended = CompletableFuture.runAsync(() -> {
-            while (!isStopped.get()) {
+            while (!isPaused.get()) {
                 long startNanos = System.nanoTime();
                 step.run();
                 slowestNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::max);
@@ -52,7 +52,7 @@ final class Pacer {
     ///
     /// @throws java.util.concurrent.CompletionException if a step has failed
     void stop() {
-        isStopped.set(true);
+        isPaused.set(true);
         ended.join();
     }
 }

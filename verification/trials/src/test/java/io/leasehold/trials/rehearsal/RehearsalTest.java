@@ -3,6 +3,7 @@ package io.leasehold.trials.rehearsal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
+import io.leasehold.rig.Hidden;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.client.type.StructureType;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class RehearsalTest {
     @Test
     void eachCommandThatWorksOnNodesHasAGenerator() throws IOException {
         StringBuilder sources = new StringBuilder();
-        for (String generator : List.of("Operator", "Repairs", "Node")) {
+        for (String generator : List.of("Operator", "Repairs", "Site")) {
             sources.append(Files.readString(Path.of("src/main/java/io/leasehold/trials/rehearsal", generator + ".java")));
         }
         CommandLine all = (CommandLine) Hidden.call(Commands.MAIN, "commandLineFor", (Object) new String[] {"help"});

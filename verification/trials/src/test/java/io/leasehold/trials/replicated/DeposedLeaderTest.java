@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
@@ -38,16 +40,16 @@ final class DeposedLeaderTest {
     /// With all clocks so much slower, an authority lasts 10 s, and Ratis elects a leader as fast as ever.
     private static final int SLOWNESS = 15;
 
-    private static RemoteHashMap<String, String> open(Nodes nodes) {
-        return nodes.connect(Nodes.TCP).map("map", Codec.UTF_8, Codec.UTF_8).timeout(Nodes.HANG).replicasOn(nodes.all()).open();
+    private static RemoteHashMap<String, String> open(TestCluster nodes) {
+        return nodes.connect().map("map", Codec.UTF_8, Codec.UTF_8).timeout(TestCluster.LONG).replicasOn(nodes.all()).open();
     }
 
     /// The map's own one-sided reader, but with authorities timed by `clock`. It gives the key's row, which ends with the value.
-    private static Supplier<String> readerOn(Nodes nodes, LongSupplier clock) {
-        Peers peers = new Peers(Peers.Seeds.of(nodes.connect(Nodes.TCP.withTimeouts(Nodes.TCP.connectTimeout(), Nodes.HANG)).session()),
-                System::nanoTime);
+    private static Supplier<String> readerOn(TestCluster nodes, LongSupplier clock) {
+        SessionOptions patient = DurableNodeMain.TCP.withTimeouts(DurableNodeMain.TCP.connectTimeout(), TestCluster.LONG);
+        Peers peers = new Peers(Peers.Seeds.of(nodes.connect(patient).session()), System::nanoTime);
         RemoteHashMap<String, String> fallback = open(nodes);
-        ClusterClient client = new ClusterClient(peers, TimeLimit.fixed(Nodes.HANG), new SystemSources(clock, new Random(0)),
+        ClusterClient client = new ClusterClient(peers, TimeLimit.fixed(TestCluster.LONG), new SystemSources(clock, new Random(0)),
                 new Random(0));
         Place place = client.onCatalogue(new Operation.Find("map"), client.begin("test")).structure().orElseThrow().places().getFirst();
         ReplicaReader reader = new ReplicaReader(client, place, "map", MapOptions.defaults(), AccessPath.ONE_SIDED, true);
@@ -56,17 +58,17 @@ final class DeposedLeaderTest {
     }
 
     /// Returns when the node's control thread is stuck in its policy.
-    private static CompletableFuture<?> stall(Nodes nodes, int node) {
-        Session staller = nodes.connect(Nodes.TCP.withPrincipal(DurableNodeMain.STALLER)).session().on(node);
+    private static CompletableFuture<?> stall(TestCluster nodes, int node) {
+        Session staller = nodes.connect(DurableNodeMain.TCP.withPrincipal(DurableNodeMain.STALLER)).session().on(node);
         CompletableFuture<?> request = CompletableFuture.supplyAsync(() -> staller.allocate(Long.BYTES), Thread::startVirtualThread);
-        assertThat(nodes.awaitStall(node)).as("the stalled thread is the control thread").isEqualTo("leasehold-node-" + node);
+        assertThat(nodes.node(node).child().readLine()).as("the stalled thread is the control thread").isEqualTo("leasehold-node-" + node);
         return request;
     }
 
     @Test
     void itsCopyIsNotBelieved_whileItsControlThreadIsStalledAndItsNicAnswers(@TempDir Path root) throws IOException {
-        try (Nodes nodes = new Nodes(root, 3, Mutant.NONE, 1)) {
-            nodes.form();
+        try (TestCluster nodes = DurableNodeMain.cluster(root, 3, Mutant.NONE, 1)) {
+            nodes.startAll().awaitFormed();
             AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
             var writer = open(nodes);
             var reader = open(nodes);
@@ -75,8 +77,8 @@ final class DeposedLeaderTest {
             writer.put(KEY, "old");
             // Any other leader would hand the group to node 0 at some moment of the test.
             int leader = 0;
-            nodes.awaitMembers("node 0 leads", list -> Nodes.leader(list) == leader);
-            nodes.awaitWhole();
+            nodes.awaitMembers("node 0 leads", list -> Group.leader(list) == leader);
+            Group.awaitWhole(nodes);
             assertThat(reader.get(KEY)).isEqualTo("old");
             stoppedNanos.set(System.nanoTime());
             assertThat(witness.get()).endsWith("old");
@@ -85,7 +87,7 @@ final class DeposedLeaderTest {
             nodes.network().isolate(leader, false);
             CompletableFuture<?> write = CompletableFuture.runAsync(() -> writer.put(KEY, "new"), Thread::startVirtualThread);
             // An idle reader gives its leases back, and the stalled node would grant it no others.
-            Await.until(Nodes.HANG, "the write has ended", () -> !witness.get().isEmpty() && write.isDone());
+            Await.until(TestCluster.LONG, "the write has ended", () -> !witness.get().isEmpty() && write.isDone());
             write.join();
 
             assertThat(reader.get(KEY)).isEqualTo("new");
@@ -98,12 +100,12 @@ final class DeposedLeaderTest {
     @Tag("long")
     @CsvSource({"NONE, new", "NO_WAIT, old"})
     void aReadIsStale_onlyIfTheNewLeaderSkipsItsWait(Mutant mutant, String expected, @TempDir Path root) throws IOException {
-        try (Nodes nodes = new Nodes(root, 3, mutant, SLOWNESS)) {
-            nodes.form();
+        try (TestCluster nodes = DurableNodeMain.cluster(root, 3, mutant, SLOWNESS)) {
+            nodes.startAll().awaitFormed();
             var writer = open(nodes);
             var reader = readerOn(nodes, DurableNodeMain.clock(SLOWNESS));
             writer.put(KEY, "old");
-            int leader = nodes.awaitWhole();
+            int leader = Group.awaitWhole(nodes);
             assertThat(reader.get()).endsWith("old");
 
             nodes.network().isolate(leader, false);

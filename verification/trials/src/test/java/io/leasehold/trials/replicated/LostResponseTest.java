@@ -3,11 +3,11 @@ package io.leasehold.trials.replicated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,29 +23,29 @@ final class LostResponseTest {
     @CsvSource({"NONE, 1, 1", "NO_DEDUPLICATION, 2, 1001"})
     void anIncrementCountsTwice_onlyWithoutDeduplication(Mutant mutant, long least, long most, @TempDir Path root)
             throws IOException, InterruptedException {
-        try (Nodes nodes = new Nodes(root, 1, mutant, 1); Relay relay = new Relay(nodes.network().port(0))) {
-            nodes.form();
-            var observer = nodes.connect(Nodes.TCP).counter("counter").timeout(Nodes.HANG).replicas(1).open();
-            var counter = nodes.connect(List.of(relay.address()), Nodes.TCP.withPrincipal(DurableNodeMain.STALLER)).counter("counter")
-                    .timeout(Nodes.HANG).open();
+        try (TestCluster nodes = DurableNodeMain.cluster(root, 1, mutant, 1); Relay relay = nodes.relay(0)) {
+            nodes.startAll().awaitFormed();
+            var observer = nodes.connect().counter("counter").timeout(TestCluster.LONG).replicas(1).open();
+            var counter = nodes.client(relay.address(), builder -> builder.principal(DurableNodeMain.STALLER)).counter("counter")
+                    .timeout(TestCluster.LONG).open();
             CompletableFuture<Long> response = CompletableFuture.supplyAsync(counter::incrementAndGet, Thread::startVirtualThread);
 
             // The request has arrived, and nothing more gets through.
-            nodes.awaitStall(0);
+            nodes.node(0).child().readLine();
             relay.hold();
             nodes.network().partition((_, _) -> true, false);
-            nodes.child(0).tell("go on");
-            Await.until(Nodes.HANG, "the increment is applied", () -> observer.get() == 1);
-            nodes.child(0).kill();
+            nodes.node(0).child().tell("go on");
+            Await.until(TestCluster.LONG, "the increment is applied", () -> observer.get() == 1);
+            nodes.kill(0);
             relay.cut();
             relay.restore();
-            nodes.start(0);
+            nodes.node(0).launch();
             // On a busy machine, retries time out while the node starts. Without deduplication, each of them may count.
             for (int retry = 0; retry < RETRIES_MAX; retry++) {
-                nodes.child(0).tell("let a retry pass");
+                nodes.node(0).child().tell("let a retry pass");
             }
 
-            assertThat(response).succeedsWithin(Nodes.HANG, LONG).isBetween(least, most);
+            assertThat(response).succeedsWithin(TestCluster.LONG, LONG).isBetween(least, most);
             assertThat(observer.get()).isBetween(least, most);
         }
     }

@@ -1,4 +1,4 @@
-package io.leasehold.trials.disk;
+package io.leasehold.rig.disk;
 
 import com.google.common.io.Resources;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.leasehold.trials.rehearsal;
+package io.leasehold.rig;
 
 import com.google.common.base.Throwables;
 import java.lang.reflect.Method;
@@ -6,12 +6,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Calls the entry points that the product keeps for its own tests.
-final class Hidden {
+public final class Hidden {
     private Hidden() {
     }
 
     /// Calls the static method of this name that takes so many arguments.
-    static Object call(String type, String name, Object... arguments) {
+    public static Object call(String type, String name, Object... arguments) {
         try {
             Method method = Stream.of(Class.forName(type).getDeclaredMethods())
                     .filter(one -> one.getName().equals(name) && one.getParameterCount() == arguments.length).findAny().orElseThrow();

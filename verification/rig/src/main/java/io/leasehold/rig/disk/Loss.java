@@ -1,4 +1,4 @@
-package io.leasehold.trials.disk;
+package io.leasehold.rig.disk;
 
 import java.util.Arrays;
 import java.util.List;

@@ -1,14 +1,11 @@
 package io.leasehold.trials.soak;
 
-import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Relay;
-import io.leasehold.trials.Child;
 import io.leasehold.trials.TrialNodeMain;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -16,13 +13,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// The node, the relay in front of it and the clients. One thread disturbs and measures them, and any thread may use a client.
-final class Deployment implements AutoCloseable {
+/// What the soak disturbs: the node, a relay and the clients. One thread disturbs and measures them, and any thread may use a client.
+final class Targets implements AutoCloseable {
     private final Plan plan;
     private final Tally tally;
     private final Child node;
-    private final BufferedReader nodeOutput;
-    private final String nodeAddress;
+    private final TestCluster cluster;
     private final Relay relay;
     private final AtomicReferenceArray<@Nullable ClientProcess> clients = new AtomicReferenceArray<>(Plan.CLIENTS);
     private OptionalLong restoreNanos = OptionalLong.empty();
@@ -30,26 +26,12 @@ final class Deployment implements AutoCloseable {
     private boolean isClosed;
 
     /// Starts the node and the relay.
-    Deployment(Plan plan, Tally tally) throws IOException {
+    Targets(Plan plan, Tally tally) throws IOException {
         this.plan = plan;
         this.tally = tally;
-        node = Child.start(TrialNodeMain.class, plan.nodeMebibytes(), Plan.SESSION_TERM.toMillis());
-        try {
-            nodeOutput = new BufferedReader(new InputStreamReader(node.output(), StandardCharsets.UTF_8));
-            nodeAddress = readFromNode();
-            relay = new Relay(EndpointAddress.parse(nodeAddress).port());
-        } catch (IOException | RuntimeException e) {
-            node.close();
-            throw e;
-        }
-    }
-
-    private String readFromNode() throws IOException {
-        String line = nodeOutput.readLine();
-        if (line == null) {
-            throw new IOException("the node does not respond: " + node.describe());
-        }
-        return line;
+        cluster = TrialNodeMain.start(plan.nodeMebibytes(), Plan.SESSION_TERM);
+        node = cluster.node(0).child();
+        relay = cluster.relay(0);
     }
 
     synchronized void startClient(int number) throws IOException {
@@ -57,8 +39,8 @@ final class Deployment implements AutoCloseable {
             throw new IOException("the soak was interrupted");
         }
         boolean usesTcp = number % 2 == 0;
-        clients.set(number, ClientProcess.start(number, usesTcp ? relay.address() : nodeAddress, usesTcp ? Link.TCP : Link.SHARED_MEMORY,
-                plan.losesWrites(), tally));
+        clients.set(number, ClientProcess.start(number, usesTcp ? relay.address() : cluster.node(0).endpoint().toString(),
+                usesTcp ? Link.TCP : Link.SHARED_MEMORY, plan.losesWrites(), tally));
     }
 
     /// The latest process of a client.
@@ -81,8 +63,8 @@ final class Deployment implements AutoCloseable {
                 client(disturbance.client()).close();
                 startClient(disturbance.client());
             }
-            case PAUSE_CLIENT -> client(disturbance.client()).pause(disturbance.length());
-            case PAUSE_NODE -> node.stop(disturbance.length());
+            case PAUSE_CLIENT -> client(disturbance.client()).child().pause(disturbance.length());
+            case PAUSE_NODE -> node.pause(disturbance.length());
             case CUT -> failNetwork(relay::cut, disturbance.length());
             case HOLD -> failNetwork(relay::hold, disturbance.length());
         }
@@ -107,29 +89,26 @@ final class Deployment implements AutoCloseable {
     }
 
     private boolean isRunning(int number) {
-        return client(number).isReady() && !client(number).isPaused();
+        return client(number).isReady() && !client(number).child().isPaused();
     }
 
     boolean isNodePaused() {
-        return node.isStopped();
+        return node.isPaused();
     }
 
     /// All bytes that the node cannot allocate, including those in quarantine. It blocks while the node is paused.
-    long usedBytes() throws IOException {
-        node.tell(TrialNodeMain.FREE_BYTES);
-        return plan.nodeBytes() - Long.parseLong(readFromNode());
+    long usedBytes() {
+        return plan.nodeBytes() - Long.parseLong(node.ask(TrialNodeMain.FREE_BYTES));
     }
 
     ProcessHandle node() {
-        return node.handle();
+        return node.process().toHandle();
     }
 
     @Override
     public synchronized void close() {
         isClosed = true;
         IntStream.range(0, Plan.CLIENTS).mapToObj(clients::get).filter(Objects::nonNull).forEach(ClientProcess::close);
-        relay.close();
-        node.close();
-        node.handle().onExit().join();
+        cluster.close();
     }
 }

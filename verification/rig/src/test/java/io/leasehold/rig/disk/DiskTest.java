@@ -1,4 +1,4 @@
-package io.leasehold.trials.disk;
+package io.leasehold.rig.disk;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.file.StandardOpenOption.APPEND;
@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
 import com.google.common.io.MoreFiles;
+import io.leasehold.rig.Child;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.trials.Child;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -118,8 +118,10 @@ final class DiskTest {
     }
 
     private void start() throws IOException {
-        child = Child.start(Jvm.of(Shell.class).arguments(disk.medium().files().toString()), disk.environment(library));
-        responses = new BufferedReader(new InputStreamReader(child.output(), ISO_8859_1));
+        ProcessBuilder command = Child.small(Jvm.of(Shell.class)).arguments(disk.medium().files().toString()).builder();
+        command.environment().putAll(disk.environment(library));
+        child = new Child(command);
+        responses = child.process().inputReader(ISO_8859_1);
     }
 
     @AfterEach

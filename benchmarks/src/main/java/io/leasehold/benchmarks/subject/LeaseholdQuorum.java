@@ -3,57 +3,46 @@ package io.leasehold.benchmarks.subject;
 import com.google.common.collect.Streams;
 import com.google.common.io.Files;
 import io.leasehold.benchmarks.process.Host;
-import io.leasehold.benchmarks.process.JavaServer;
-import io.leasehold.benchmarks.process.NativeServer;
 import io.leasehold.benchmarks.process.Poll;
 import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.Quorum;
+import io.leasehold.lease.NodeMain;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.testsupport.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /// Three durable nodes for one replicated map, each a process as `bin/leasehold node` starts it. Members may be started concurrently.
-public final class DurableNodes implements Quorum {
+public final class LeaseholdQuorum implements Quorum {
     private static final int MEBIBYTES_MIN = 128;
     private static final int ENTRY_OVERHEAD_BYTES = 128;
     /// Replicas may fill half of a node, and an unreplicated map of the same size needs room too.
     private static final int MEMORY_PER_DATA = 4;
 
-    private final Host host;
     private final long mebibytes;
-    private final String addresses = IntStream.range(0, MEMBERS).mapToObj(_ -> NativeServer.LOOPBACK + ":" + Ports.unused())
-            .collect(Collectors.joining(","));
-    private final Map<Integer, JavaServer> nodes = new ConcurrentHashMap<>();
+    private final TestCluster cluster;
     private volatile List<String> arguments = List.of();
     private volatile List<String> javaOptions = List.of();
 
     /// Sizes the nodes for so many entries, and starts none yet.
-    public DurableNodes(Host host, long entries, int valueBytes) {
-        this.host = host;
+    public LeaseholdQuorum(Host host, long entries, int valueBytes) {
         mebibytes = MEBIBYTES_MIN + ((MEMORY_PER_DATA * entries * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
+        cluster = TestCluster.durable(host.directory(), MEMBERS).memory(mebibytes << 20).logsIn(host.directory())
+                .inProcesses(_ -> Jvm.of(NodeMain.class).options(NodeServer.LAUNCHER_OPTIONS).options(javaOptions).arguments(arguments));
     }
 
     @Override
     public void start(int member) throws IOException {
-        JavaServer former = nodes.remove(member);
-        if (former != null) {
-            former.close();
+        cluster.stop(member);
+        // A large directory may take longer to open than the rig would wait.
+        if (cluster.node(member).launch().output().readLine() == null) {
+            throw new IOException(cluster.node(member).toString());
         }
-        nodes.put(member, JavaServer.start("durable-node-" + member, host, Jvm.of("io.leasehold.lease.NodeMain")
-                .options("--sun-misc-unsafe-memory-access=allow").options(NodeServer.LAUNCHER_OPTIONS).options(javaOptions)
-                .arguments(arguments).arguments(List.of("--memory", mebibytes + "m",
-                        "--data", directory(member), "--node", member, "--members", addresses, "--until-stdin-closes"))));
     }
 
     /// Has the members that start from now on apply the operations of objects on so many threads.
@@ -67,25 +56,21 @@ public final class DurableNodes implements Quorum {
     }
 
     public String addresses() {
-        return addresses;
-    }
-
-    private File directory(int member) {
-        return host.directory().resolve("durable-node-" + member).toFile();
+        return cluster.list();
     }
 
     public Connector replicated(Link link) {
-        return new DurableConnector(addresses, link, true);
+        return new DurableConnector(cluster.list(), link, true);
     }
 
     /// A map on the first node alone, as a leader's copy is. A client of all nodes would spread it, which slows reads on few cores.
     public Connector unreplicated(Link link) {
-        return new DurableConnector(addresses.substring(0, addresses.indexOf(',')), link, false);
+        return new DurableConnector(cluster.list(0), link, false);
     }
 
     /// Waits until all nodes have joined, since a map with three replicas is refused before.
     public void awaitMembers() throws IOException {
-        try (Leasehold client = Leasehold.connect(addresses)) {
+        try (Leasehold client = Leasehold.connect(cluster.list())) {
             Poll.until("all nodes have joined",
                     () -> client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count() == MEMBERS);
         }
@@ -95,7 +80,7 @@ public final class DurableNodes implements Quorum {
     @Override
     public int awaitLeader() throws IOException {
         AtomicInteger leader = new AtomicInteger();
-        try (Leasehold client = Leasehold.connect(addresses)) {
+        try (Leasehold client = Leasehold.connect(cluster.list())) {
             Poll.until("all replicas have caught up with one leader", () -> {
                 List<Members.Replica> replicas = client.members().list().stream().flatMap(member -> member.replicas().stream())
                         .filter(replica -> replica.group() != 0).toList();
@@ -109,12 +94,12 @@ public final class DurableNodes implements Quorum {
 
     @Override
     public long pid(int member) {
-        return Objects.requireNonNull(nodes.get(member)).pid();
+        return cluster.node(member).child().process().pid();
     }
 
     /// The length of all files in the largest data directory. A file that is deleted meanwhile counts as empty.
     public long diskBytes() {
-        return IntStream.range(0, MEMBERS).mapToLong(member -> Streams.stream(Files.fileTraverser().breadthFirst(directory(member)))
+        return cluster.nodes().stream().mapToLong(node -> Streams.stream(Files.fileTraverser().breadthFirst(node.directory().toFile()))
                 .filter(File::isFile).mapToLong(File::length).sum()).max().orElseThrow();
     }
 
@@ -126,6 +111,6 @@ public final class DurableNodes implements Quorum {
 
     @Override
     public void close() {
-        nodes.values().parallelStream().forEach(JavaServer::close);
+        cluster.stop(cluster.all());
     }
 }
