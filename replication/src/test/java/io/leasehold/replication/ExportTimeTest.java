@@ -6,6 +6,7 @@ import com.google.common.primitives.Longs;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;

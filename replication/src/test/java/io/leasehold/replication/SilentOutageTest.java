@@ -9,6 +9,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
