@@ -57,7 +57,7 @@ record Notation(String codec, List<String> components) {
         return Codec.raw(codec);
     }
 
-    boolean isBytes() {
+    private boolean isBytes() {
         return codec.equals("bytes") || codec.equals("ordered-bytes");
     }
 
@@ -65,7 +65,11 @@ record Notation(String codec, List<String> components) {
         return length() > 0;
     }
 
-    boolean isText() {
+    boolean isNumber() {
+        return hasFixedLength() && !codec.endsWith("uuid");
+    }
+
+    private boolean isText() {
         return codec.equals("utf-8") || codec.startsWith("json:");
     }
 

@@ -1,12 +1,9 @@
 package io.leasehold.tools;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.tools.display.StoredText;
-import io.leasehold.tools.display.Terminal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -17,16 +14,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// Where the value of `put` or `push` comes from, as options. A file may hold the stored bytes, as `get --file` writes them, or what a
-/// person would type. One that could be either is refused.
+/// person would type. It is taken for the stored bytes if it can be, unless it plainly is a typed number.
 final class ValueInput {
-    private static final int SAMPLE_BYTES = 64;
-    /// ASCII, and the spaces, dashes and quotes of word processors.
-    private static final Pattern TYPED = Pattern.compile("[ -~\t\r\n\u00A0\u2010-\u201F\u202F\u2212]+");
-    private static final Pattern HEXADECIMAL = Pattern.compile("\\s*+0x\\p{XDigit}*+\\s*+");
-    // These three match bytes. UTF-16 without a byte order mark shows by its zeros.
-    private static final Pattern UTF_16_MARK = Pattern.compile("\\xFF\\xFE|\\xFE\\xFF");
-    private static final Pattern WIDE_DIGITS = Pattern.compile("([-\\d\r\n]\\x00)+|(\\x00[-\\d\r\n])+");
-    private static final Pattern MARKED_OR_WIDE = Pattern.compile("(?s)\\xEF\\xBB\\xBF.*|([^\\x00]\\x00){2,}|(\\x00[^\\x00]){2,}");
+    private static final Pattern DECIMAL = Pattern.compile(" *[-+]?\\d+([.,]\\d+)* *(\r?\n)?");
 
     @Option(names = "--file", paramLabel = "FILE", description = "takes the value from this file; - is the standard input")
     private @Nullable Path path;
@@ -59,30 +49,26 @@ final class ValueInput {
         }
         Preconditions.checkArgument(notation.isValue(file),
                 "the file holds no value of the codec '%s'; --text reads UTF-16, and the codec 'bytes' takes any file", notation.codec());
-        Preconditions.checkArgument(isRaw || !looksTyped(notation, file), "the file may hold text, or the stored bytes of the codec '%s';"
-                + " add --text to read it as you would type it, or --raw to store it byte for byte", notation.codec());
+        Preconditions.checkArgument(isRaw || !isTypedNumber(notation, file),
+                "the file may hold a typed number, or the stored bytes of the codec '%s';"
+                        + " add --text to read it as you would type it, or --raw to store it byte for byte", notation.codec());
         return file;
     }
 
-    private static boolean looksTyped(Notation notation, byte[] file) {
-        if (notation.isText()) {
-            return MARKED_OR_WIDE.matcher(start(file)).matches();
-        }
-        if (notation.hasFixedLength()) {
-            return textOf(file).filter(TYPED.asMatchPredicate()).isPresent() || WIDE_DIGITS.matcher(start(file)).matches();
-        }
-        return !notation.isBytes() && textOf(file).filter(text -> HEXADECIMAL.matcher(text).matches()
-                || (StoredText.knows(notation.codec()) && Terminal.isProse(text))).isPresent();
+    private static boolean isTypedNumber(Notation notation, byte[] file) {
+        // A byte order mark and one digit of UTF-16 are also an everyday int, such as 3669759.
+        boolean isOneWideCharacter = file.length == Integer.BYTES && hasUtf16Mark(file);
+        return notation.isNumber() && !isOneWideCharacter && textOf(file).filter(DECIMAL.asMatchPredicate()).isPresent();
     }
 
-    private static String start(byte[] file) {
-        return new String(file, 0, Math.min(file.length, SAMPLE_BYTES), ISO_8859_1);
+    private static boolean hasUtf16Mark(byte[] file) {
+        char first = file.length < Character.BYTES ? 0 : ByteBuffer.wrap(file).getChar();
+        return first == 0xFEFF || first == 0xFFFE;
     }
 
     private static Optional<String> textOf(byte[] file) {
         try {
-            String text = (UTF_16_MARK.matcher(start(file)).lookingAt() ? UTF_16 : UTF_8).newDecoder().decode(ByteBuffer.wrap(file))
-                    .toString();
+            String text = (hasUtf16Mark(file) ? UTF_16 : UTF_8).newDecoder().decode(ByteBuffer.wrap(file)).toString();
             return text.contains("\0") ? Optional.empty() : Optional.of(text.substring(text.startsWith("\uFEFF") ? 1 : 0));
         } catch (CharacterCodingException _) {
             return Optional.empty();

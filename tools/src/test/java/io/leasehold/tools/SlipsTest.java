@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.google.common.base.Splitter;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.structures.Codec;
@@ -14,13 +15,15 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Input is read as it was meant, or is refused and changes nothing.
 @Timeout(120)
@@ -49,42 +52,58 @@ final class SlipsTest {
     }
 
     @Test
-    void aTextWithTheLengthOfAStoredNumberNeedsAnOption() throws IOException {
-        for (String text : List.of("1234567\n", "12345678", "123456\r\n", "\uFEFF1234\n", "1,234.5\n", "unknown\n")) {
+    void aTypedNumberWithTheLengthOfAStoredOneNeedsAnOption() throws IOException {
+        for (String text : List.of("1234567\n", "12345678", "123456\r\n", "\uFEFF1234\n", "1,234.5\n", "    -12\n")) {
             shell.fails(2, "--text", "put", "m", "k", "--value-codec", "long", "--file", file(text, UTF_8));
         }
-        for (String text : List.of("\uFEFF7", "7\n")) {
-            shell.fails(2, "--text", "push", "q", "--codec", "int", "--file", file(text, UTF_16LE));
-        }
+        shell.fails(2, "--text", "push", "q", "--codec", "int", "--file", file("123\n", UTF_8));
+        shell.fails(2, "--text", "push", "q", "--codec", "long", "--file", file("\uFEFF7\r\n", UTF_16LE));
         assertThat(client.list()).isEmpty();
         shell.ok("push", "q", "--codec", "long", "--text", "--file", file("1234567\n", UTF_8));
         shell.ok("push", "q", "--raw", "--file", file("1234567\n", UTF_8));
         assertThat(client.queue("q", Codec.LONG).open()).containsExactly(1234567L, 736116666235302449L);
     }
 
-    @Test
-    void aNumberThatGetHasWrittenIsPutBack() {
-        Map<String, Integer> map = client.map("m", Codec.UTF_8, Codec.INT).open();
-        // Some of these begin as a digit or a byte order mark does.
-        for (int number : List.of(0, 49, -2, -257, 0xFEFF, 1234567)) {
-            map.put("from", number);
-            shell.ok("get", "m", "from", "--file", folder.resolve("got"));
-            shell.ok("put", "m", "to", "--file", folder.resolve("got"));
-            assertThat(map).containsEntry("to", number);
+    /// Each value resembles a text: it has a byte order mark, the zeros of UTF-16, only printable bytes, or a last line break.
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            int,             00000000 31000000 feffffff fffeffff fffe0000 87d61200 fffe3700 37000a00 0d000d00 61626364 2d2d2d0a 20202020
+            long,            756e6b6e6f776e0a 3100320033003400 fffe610062006300 efbbbf6162636465 3132333420353637
+            ordered-int,     00310032 feff0037
+            ordered-long,    6162636465666768
+            ordered-double,  4142434445464748
+            uuid,            31323334353637383132333435363738
+            utf-8,           efbbbf612c620d0a efbbbf 740065006100 00740065 3132330a
+            json:Order,      efbbbf7b7d
+            bytes,           fffe3700 30783162 3132330a 001a0d0aff0a
+            own,             307831620a 3132330a
+            evolving:Order,  746561
+            spring-object/1, 746561
+            """)
+    void whatGetOrPopHasWrittenIsPutBack(String codec, String values) {
+        var map = client.map("m", Codec.UTF_8, Codec.raw(codec)).open();
+        var queue = client.queue("q", Codec.raw(codec)).open();
+        Path file = folder.resolve("got");
+        for (String value : Splitter.on(' ').split(values)) {
+            map.put("from", HexFormat.of().parseHex(value));
+            shell.ok("get", "m", "from", "--file", file);
+            shell.ok("push", "q", "--file", file);
+            assertThat(queue.peek()).asHexString().isEqualToIgnoringCase(value);
+            shell.ok("pop", "q", "--file", file);
+            shell.ok("put", "m", "to", "--file", file);
+            assertThat(map.get("to")).asHexString().isEqualToIgnoringCase(value);
         }
     }
 
     @Test
-    void aTextKeepsItsLineBreak_butTakesNoHiddenBytes() throws IOException {
+    void aTextKeepsItsMarkAndItsLineBreak_unlessItIsReadAsTyped() throws IOException {
+        shell.fails(2, "--text", "push", "q", "--codec", "utf-8", "--file", file("\uFEFFgrüß\r\n", UTF_16LE));
         for (Charset encoding : List.of(UTF_8, UTF_16LE)) {
-            shell.fails(2, "--text", "push", "q", "--codec", "utf-8", "--file", file("\uFEFFgrüß\r\n", encoding));
             shell.ok("push", "q", "--text", "--file", file("\uFEFFgrüß\r\n", encoding));
         }
-        shell.fails(2, "--raw", "push", "q", "--file", file("tea", UTF_16LE));
-        shell.ok("push", "q", "--file", file("tea\r\n", UTF_8));
-        assertThat(client.queue("q", Codec.UTF_8).open()).containsExactly("grüß", "grüß", "tea\r\n");
-        client.queue("own", Codec.raw("own")).open().close();
-        shell.fails(2, "--text", "push", "own", "--file", file("0x1b\n", UTF_8));
+        shell.ok("push", "q", "--file", file("\uFEFFtea\r\n", UTF_8));
+        shell.ok("push", "q", "--file", file("", UTF_8));
+        assertThat(client.queue("q", Codec.UTF_8).open()).containsExactly("grüß", "grüß", "\uFEFFtea\r\n", "");
     }
 
     @Test
