@@ -33,6 +33,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -169,9 +170,25 @@ class StarterTest {
 
     @Test
     void withSyncOneCallerOfAllProcessesRunsTheMethod() {
-        inTwo((a, b) -> assertThat(IntStream.range(0, 8)
-                .mapToObj(i -> CompletableFuture.supplyAsync(() -> (i % 2 == 0 ? a : b).once("key", FRESH), Thread.ofPlatform()::start))
-                .toList().stream().map(CompletableFuture::join).distinct()).hasSize(1));
+        int callers = 8;
+        try (MemoryNode node = MemoryNode.start(NODE)) {
+            shopAt(node).run(a -> shopAt(node).run(b -> {
+                AtomicInteger executions = new AtomicInteger();
+                Supplier<Object> method = () -> {
+                    // A caller that came later would find the result, with or without exclusion.
+                    Await.until(LONG, "all callers have missed", () -> Stream.of(a, b)
+                            .mapToLong(shop -> shop.getBean(SpringCaches.class).getCache("books").misses.sum()).sum() >= callers);
+                    return executions.incrementAndGet();
+                };
+                List<CompletableFuture<Object>> calls = IntStream.range(0, callers).mapToObj(i -> CompletableFuture.supplyAsync(
+                        () -> (i % 2 == 0 ? a : b).getBean(Shop.Library.class).once("key", method), Thread.ofPlatform()::start)).toList();
+
+                List<Object> results = calls.stream().map(CompletableFuture::join).toList();
+
+                assertThat(executions).as("executions").hasValue(1);
+                assertThat(results).containsOnly(1);
+            }));
+        }
     }
 
     @Test
