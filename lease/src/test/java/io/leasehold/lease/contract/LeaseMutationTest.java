@@ -46,7 +46,7 @@ import net.jqwik.api.sessions.JqwikSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Each of the properties P1 to P12 bites: where something is wrong on purpose that it is there to find, it fails, and says what
+/// Each of the properties P1 to P14 bites: where something is wrong on purpose that it is there to find, it fails, and says what
 /// it found.
 ///
 /// What is tried is drawn from a seed, so that a run is like the one before, as far as threads and clocks let it. And where
@@ -240,6 +240,37 @@ public final class LeaseMutationTest {
     void p12_capacity_bitesWhereMoreIsGrantedThanThereIs() {
         bites(Capacity::new, new Capacity.Steps().get(), Setting.on(LOCAL).withNodeDevice(LeaseMutationTest::withMoreWindows),
                 "what had run out when a");
+    }
+
+    // ---- P13; IdentityTest and SessionMemoryTest also plant faults in the library's code
+
+    @Test
+    void p13_identity_bitesWhereWindowsOutliveTheirMemory() {
+        bites(Moves::new, new Moves.Steps().get(), new Lie(SKIP_INVALIDATION), "memory that was freed or resized");
+    }
+
+    @Test
+    void p13_identity_bitesWhereRegionsOutliveTheirMemory() {
+        bites(Moves::new, new Moves.Steps().get(), new Lie(KEEP_REGIONS).aboutRegions(), "memory that was freed or resized");
+    }
+
+    // ---- P14; UpgradeTest also plants faults in the node's code
+
+    @Test
+    void p14_upgrade_bitesWhereAWriterGetsInBesideTheLease() {
+        bites(Upgrading::new, new Upgrading.Scenes().get().filter(Upgrading.Scene::isWriterFirst),
+                Setting.on(LOCAL).withModes(_ -> LeaseMode.SHARED), "the writer, beside a reader, was answered");
+    }
+
+    @Test
+    void p14_upgrade_bitesWhereAnUpgradeStaysShared() {
+        bites(Upgrading::new, new Upgrading.Scenes().get().filter(scene -> !scene.isWriterFirst()),
+                Setting.on(LOCAL).withModes(_ -> LeaseMode.SHARED), "the upgrade, beside a reader, was answered");
+    }
+
+    @Test
+    void p14_upgrade_bitesWhereTheReleasedKeyOfTheTwoWorks() {
+        bites(Upgrading::new, new Upgrading.Scenes().get(), new Lie(KEEP_REGIONS).aboutRegions(), "a READ with the released rkey");
     }
 
     // ---- where leases rest on regions
