@@ -91,8 +91,8 @@ final class ClusterBootstrap {
     void requireNoOldMember() {
         for (int node = 0; node < listed.size(); node++) {
             if (node != data.identity().node() && HealthProbe.areUnknownTo(client.peers(), node, TIMEOUT)) {
-                throw refusal("node " + node + " runs 0.2.0, and a member of 0.4.0 works only beside 0.3.0 or later. Upgrade all members to"
-                        + " 0.3.0 first, or stop all of them before you start one with 0.4.0");
+                throw refusal("node " + node + " runs 0.2.0, and this release works only beside 0.3.0 or later. Upgrade all members to"
+                        + " 0.3.0 first, or stop all of them before you start one with this release");
             }
         }
     }

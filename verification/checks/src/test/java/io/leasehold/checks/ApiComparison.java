@@ -20,20 +20,22 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
+import javassist.CtBehavior;
 import javassist.CtClass;
 
-/// Finds the changes between two sets of jars that can break a program written against the older one.
+/// Finds the changes between two jars that can break a program written against the older one.
 final class ApiComparison {
-    private ApiComparison() {
-    }
+    private final List<String> breaks = new ArrayList<>();
+    private final Set<String> overloads = new TreeSet<>();
 
-    /// Describes each breaking change of the types that a program can name in `packages`.
+    /// Compares the types that a program can name in `packages`.
     ///
-    /// @param guardsInternals whether that includes what the old jars mark as internal
-    static List<String> breaks(List<Path> oldJars, List<Path> newJars, Set<String> packages, boolean guardsInternals)
+    /// @param oldJars the jar to compare, followed by what it needs; `newJars` likewise
+    /// @param guardsInternals whether that includes what the old jar marks as internal
+    ApiComparison(List<Path> oldJars, List<Path> newJars, Set<String> packages, boolean guardsInternals)
             throws IOException, ClassNotFoundException {
-        List<String> breaks = new ArrayList<>();
         try (URLClassLoader oldClasses = loader(oldJars); URLClassLoader newClasses = loader(newJars)) {
             for (JApiClass change : japicmp(oldJars, newJars, guardsInternals)) {
                 if (change.getOldClass().filter(type -> packages.contains(type.getPackageName())).isEmpty()) {
@@ -47,8 +49,11 @@ final class ApiComparison {
                     breaks.add(describe(change));
                     continue;
                 }
+                Class<?> current = newClasses.loadClass(old.getName());
+                CtClass marked = change.getOldClass().orElseThrow();
+                overloads.addAll(Overloads.added(old, current, name -> guardsInternals || !isOnlyInternal(marked, name)));
                 String before = shape(old);
-                String after = shape(newClasses.loadClass(old.getName()));
+                String after = shape(current);
                 // A class that was final had no cases to switch over, and a pattern of it also matches a new subclass.
                 boolean mayGainSubclasses = Modifier.isFinal(old.getModifiers()) && !old.isRecord() && !old.isEnum();
                 if (!mayGainSubclasses && !before.equals(after)) {
@@ -56,7 +61,23 @@ final class ApiComparison {
                 }
             }
         }
+    }
+
+    /// Describes each breaking change other than the [#overloads].
+    List<String> breaks() {
         return breaks;
+    }
+
+    /// Returns the added [Overloads].
+    Set<String> overloads() {
+        return overloads;
+    }
+
+    private static boolean isOnlyInternal(CtClass type, String name) {
+        Stream<CtBehavior> members = name.equals(Overloads.CONSTRUCTOR) ? Stream.<CtBehavior>of(type.getConstructors())
+                : Stream.<CtBehavior>of(type.getMethods()).filter(method -> method.getName().equals(name));
+        return members.filter(member -> Overloads.isVisible(member.getModifiers()))
+                .allMatch(member -> member.hasAnnotation(InternalApi.class));
     }
 
     /// Returns what record patterns, exhaustive switches and ordinals depend on. japicmp lets all of it grow.
@@ -73,8 +94,7 @@ final class ApiComparison {
 
     /// The members of a package-private interface are public, yet no program can name them.
     private static boolean isAccessible(Class<?> type) {
-        return (Modifier.isPublic(type.getModifiers()) || Modifier.isProtected(type.getModifiers()))
-                && (type.getEnclosingClass() == null || isAccessible(type.getEnclosingClass()));
+        return Overloads.isVisible(type.getModifiers()) && (type.getEnclosingClass() == null || isAccessible(type.getEnclosingClass()));
     }
 
     private static List<JApiClass> japicmp(List<Path> oldJars, List<Path> newJars, boolean guardsInternals) {
@@ -87,7 +107,8 @@ final class ApiComparison {
                     (BehaviorFilter) method -> method.hasAnnotation(InternalApi.class),
                     (FieldFilter) field -> field.hasAnnotation(InternalApi.class)));
         }
-        return new JarArchiveComparator(options).compare(archives(oldJars, "old"), archives(newJars, "new"));
+        return new JarArchiveComparator(options).compare(new JApiCmpArchive(oldJars.getFirst().toFile(), "old"),
+                new JApiCmpArchive(newJars.getFirst().toFile(), "new"));
     }
 
     /// Whether the type, a type around it or its package is for Leasehold's own modules.
@@ -98,10 +119,6 @@ final class ApiComparison {
                 .map(type.getClassPool()::getOrNull).anyMatch(one -> one != null && one.hasAnnotation(InternalApi.class));
     }
 
-    private static List<JApiCmpArchive> archives(List<Path> jars, String version) {
-        return jars.stream().map(jar -> new JApiCmpArchive(jar.toFile(), version)).toList();
-    }
-
     private static String describe(JApiClass change) {
         Options options = Options.newDefault();
         options.setOutputOnlyModifications(true);
@@ -110,7 +127,7 @@ final class ApiComparison {
         return change.getFullyQualifiedName() + " is incompatible:" + details.substring(details.indexOf('\n'));
     }
 
-    private static URLClassLoader loader(List<Path> jars) throws IOException {
+    static URLClassLoader loader(List<Path> jars) throws IOException {
         List<URL> urls = new ArrayList<>();
         for (String entry : classPath(jars)) {
             urls.add(Path.of(entry).toUri().toURL());

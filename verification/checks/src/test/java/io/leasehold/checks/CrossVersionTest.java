@@ -83,7 +83,7 @@ final class CrossVersionTest {
             released.run(Client.Step.DESTROY);
             released.run(Client.Step.FIND_NOTHING);
 
-            if (versions.equals(List.of(CURRENT, CURRENT)) && release != Release.V0_3_0) {
+            if (versions.equals(List.of(CURRENT, CURRENT)) && !release.isAtLeast(Release.V0_3_0)) {
                 builders.map("stock", Codec.INT, Codec.INT).open().close();
                 released.run(Client.Step.FIND_NEWER_FORMAT);
                 builders.map("counts", Codec.INT, Codec.INT).options(StoredData.MAP).unpartitioned().open().close();
@@ -96,17 +96,22 @@ final class CrossVersionTest {
         }
     }
 
-    static Stream<Arguments> deploymentsOf030() {
-        return Tier.of(Stream.of(arguments(Link.TCP, List.of(CURRENT, V0_3_0))), Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link ->
-                Stream.of(List.of(V0_3_0), List.of(CURRENT), List.of(V0_3_0, CURRENT), List.of(CURRENT, V0_3_0), List.of(CURRENT, CURRENT))
-                        .map(versions -> arguments(link, versions))));
+    static Stream<Arguments> deploymentsSince030() {
+        return Stream.of(Release.values()).filter(release -> release.isAtLeast(Release.V0_3_0)).flatMap(release -> {
+            Version old = Version.of(release);
+            Stream<Arguments> all = Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link ->
+                    Stream.of(List.of(old), List.of(CURRENT), List.of(old, CURRENT), List.of(CURRENT, old), List.of(CURRENT, CURRENT))
+                            .map(versions -> arguments(release, link, versions)));
+            return Tier.of(Stream.of(arguments(release, Link.TCP, List.of(CURRENT, old))), all);
+        });
     }
 
-    @ParameterizedTest(name = "over {0} with members {1}")
-    @MethodSource("deploymentsOf030")
-    void aClientOf030AndACurrentOneShareEveryKind(Link link, List<Version> versions, @TempDir Path directory) throws Exception {
+    @ParameterizedTest(name = "a client of {0} over {1} with members {2}")
+    @MethodSource("deploymentsSince030")
+    void aReleasedClientAndACurrentOneShareEveryKind(Release release, Link link, List<Version> versions, @TempDir Path directory)
+            throws Exception {
         try (TestCluster nodes = Version.startDurable(versions, directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.endpoints());
+                ReleasedClient released = ReleasedClient.of(release, AddedClient.class, link, nodes.endpoints());
                 AddedClient current = new AddedClient(link, nodes.endpoints())) {
             current.run(AddedClient.Step.WRITE_ROUND);
             for (AddedClient.Step step : List.of(AddedClient.Step.READ, AddedClient.Step.WRITE_ROUND, AddedClient.Step.PASS_LOCK)) {
@@ -117,14 +122,28 @@ final class CrossVersionTest {
             released.run(AddedClient.Step.PASS_LOCK);
             current.run(AddedClient.Step.STORE_VOLATILE);
             released.run(AddedClient.Step.READ_VOLATILE);
+            if (release.isAtLeast(Release.V0_4_0)) {
+                reviseInTurn(release, link, nodes.endpoints());
+            }
         }
     }
 
-    @ParameterizedTest(name = "over {0} with nodes {1}")
-    @MethodSource("deploymentsOf030")
-    void aCurrentClientReadsEveryVolatileKindThatOneOf030Stored(Link link, List<Version> versions) throws Exception {
+    private static void reviseInTurn(Release release, Link link, List<EndpointAddress> members) throws Exception {
+        try (ReleasedClient released = ReleasedClient.of(release, RevisingClient.class, link, members);
+                Leasehold current = DurableClient.connect(link, members)) {
+            released.run(RevisingClient.Step.WRITE_ROUND);
+            RevisingClient.run(RevisingClient.Step.READ, current, members.size());
+            RevisingClient.run(RevisingClient.Step.WRITE_ROUND, current, members.size());
+            released.run(RevisingClient.Step.READ);
+        }
+    }
+
+    @ParameterizedTest(name = "a client of {0} over {1} with nodes {2}")
+    @MethodSource("deploymentsSince030")
+    void aCurrentClientReadsEveryVolatileKindThatAReleasedOneStored(Release release, Link link, List<Version> versions)
+            throws Exception {
         try (TestCluster nodes = Version.start(versions);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, AddedClient.class, link, nodes.endpoints());
+                ReleasedClient released = ReleasedClient.of(release, AddedClient.class, link, nodes.endpoints());
                 AddedClient current = new AddedClient(link, nodes.endpoints())) {
             released.run(AddedClient.Step.STORE_VOLATILE);
             current.run(AddedClient.Step.READ_VOLATILE);
@@ -160,15 +179,15 @@ final class CrossVersionTest {
     /// Each write needs both members, so that two make the smallest cluster in which the versions must work together.
     @Test
     void aDurableClusterIsUpgradedNodeByNode_underClientsOfBothVersions(@TempDir Path directory) throws Exception {
-        upgrade(directory, Link.TCP, 2, false);
+        upgrade(Release.V0_3_0, directory, Link.TCP, 2, false);
     }
 
-    @ParameterizedTest(name = "over {0} with {1} nodes")
-    @CsvSource({"TCP, 3", "SHARED_MEMORY, 3", "SHARED_MEMORY, 1"})
+    @ParameterizedTest(name = "from {0} over {1} with {2} nodes")
+    @CsvSource({"V0_3_0, TCP, 3", "V0_3_0, SHARED_MEMORY, 3", "V0_3_0, SHARED_MEMORY, 1", "V0_4_0, TCP, 3"})
     @Tag("long")
     @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Link link, int size, @TempDir Path directory) throws Exception {
-        upgrade(directory, link, size, true);
+    void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Release release, Link link, int size, @TempDir Path directory) throws Exception {
+        upgrade(release, directory, link, size, true);
     }
 
     @Test
@@ -224,7 +243,7 @@ final class CrossVersionTest {
 
             nodes.stop(0);
             assertThatThrownBy(nodes.logsIn(directory).node(0).release(CURRENT.classPath())::start)
-                    .hasMessageContainingAll("exit code 1;", "node 1 runs 0.2.0", "0.4.0", "0.3.0 first, or stop all");
+                    .hasMessageContainingAll("exit code 1;", "node 1 runs 0.2.0", "0.3.0 first, or stop all");
             nodes.node(0).release(V0_2_0.classPath()).start();
             current.awaitInSync();
             nodes.stop(0);
@@ -239,10 +258,10 @@ final class CrossVersionTest {
         }
     }
 
-    /// Both clients work with nodes of 0.3.0, then with each mixture, and then with current nodes on the same directories.
-    private static void upgrade(Path directory, Link link, int size, boolean awaitsLead) throws Exception {
-        try (TestCluster nodes = Version.startDurable(Collections.nCopies(size, V0_3_0), directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, DurableClient.class, link, nodes.endpoints());
+    /// Both clients work with released nodes, then with each mixture, and then with current nodes on the same directories.
+    private static void upgrade(Release release, Path directory, Link link, int size, boolean awaitsLead) throws Exception {
+        try (TestCluster nodes = Version.startDurable(Collections.nCopies(size, Version.of(release)), directory);
+                ReleasedClient released = ReleasedClient.of(release, DurableClient.class, link, nodes.endpoints());
                 DurableClient current = new DurableClient(link, nodes.endpoints())) {
             writeInTurn(released, current);
             for (int node = 0; node < size; node++) {

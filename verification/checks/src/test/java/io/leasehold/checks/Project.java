@@ -17,10 +17,19 @@ final class Project {
     static final Path ROOT = MODULE.getParent().getParent();
     static final String CLASS_PATH = Jvm.CLASS_PATH;
     /// The class path without Leasehold's own modules.
-    static final List<String> LIBRARIES = Splitter.on(File.pathSeparator).splitToStream(CLASS_PATH)
-            .filter(entry -> entry.endsWith(".jar") && !Path.of(entry).getFileName().toString().startsWith("leasehold-")).toList();
+    static final List<String> LIBRARIES = librariesOf(CLASS_PATH).toList();
 
     private Project() {
+    }
+
+    private static Stream<String> librariesOf(String classPath) {
+        return Splitter.on(File.pathSeparator).trimResults().splitToStream(classPath)
+                .filter(entry -> entry.endsWith(".jar") && !Path.of(entry).getFileName().toString().startsWith("leasehold-"));
+    }
+
+    /// Returns the libraries of the Spring Boot starter, including Hibernate. They stay off the class path of each child JVM.
+    static List<Path> frameworks() throws IOException {
+        return librariesOf(Files.readString(ROOT.resolve("integrations/spring-boot-starter/target/test-classpath"))).map(Path::of).toList();
     }
 
     /// Returns the regular files below `directory` whose names end with `suffix`, sorted.

@@ -27,10 +27,12 @@ final class Recorder {
         Version version = Version.of(release);
         try (TestCluster nodes = Version.startDurable(List.of(version), scratch);
                 ReleasedClient client = ReleasedClient.of(release, DurableClient.class, Link.TCP, nodes.endpoints());
-                ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.endpoints())) {
+                ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.endpoints());
+                ReleasedClient revising = ReleasedClient.of(release, RevisingClient.class, Link.TCP, nodes.endpoints())) {
             // The snapshots get the first round and claim, and the logs the second.
             added.run(AddedClient.Step.WRITE_ROUND);
             added.run(AddedClient.Step.PASS_LOCK);
+            revising.run(RevisingClient.Step.WRITE_ROUND);
             for (Step step : List.of(Step.WRITE_ROUND, Step.CLAIM, Step.OUTGROW_LOGS, Step.WRITE_ROUND, Step.CLAIM, Step.STORE_ARENA,
                     Step.LOCK, Step.UNLOCK, Step.READ)) {
                 client.run(step);
@@ -38,6 +40,8 @@ final class Recorder {
             for (AddedClient.Step step : AddedClient.Step.values()) {
                 added.run(step);
             }
+            revising.run(RevisingClient.Step.WRITE_ROUND);
+            revising.run(RevisingClient.Step.READ);
             assertThat(Jvm.of("io.leasehold.tools.LeaseholdMain").classPath(version.classPath())
                     .arguments(List.of("dump", "--node", nodes.endpoints().getFirst(), scratch.resolve("dump"))).builder().inheritIO()
                     .start().waitFor()).isZero();

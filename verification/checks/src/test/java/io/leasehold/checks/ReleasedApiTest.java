@@ -25,6 +25,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Checks that a program written against a release still links and compiles, and that a script still finds its commands.
 final class ReleasedApiTest {
     private static final Pattern EXPORT = Pattern.compile("(?m)^\\s*exports ([\\w.]+);");
+    /// The packages of the modules without a descriptor. `replication` has no API: programs reach it through `lease`.
+    private static final Map<String, String> AUTOMATIC_EXPORTS = Map.of("jcache", "io.leasehold.jcache",
+            "hibernate", "io.leasehold.hibernate", "spring-boot-starter", "io.leasehold.spring");
 
     @TempDir
     Path scratch;
@@ -32,18 +35,39 @@ final class ReleasedApiTest {
     @ParameterizedTest
     @EnumSource
     void theReleasedApiOnlyGrows(Release release) throws Exception {
-        assertOnlyGrows(release, Release::modules, release.jar());
+        assertOnlyGrows(release, Release::modules, List.of(release.jar()), current(Release::modules, List.of()));
     }
 
     @ParameterizedTest
     @EnumSource
     @Tag("long")
     void theApiOfTheExamplesAndTheSimulationOnlyGrows(Release release) throws Exception {
-        assertOnlyGrows(release, Release::programs, release.jar(), release.programsJar());
+        assertOnlyGrows(release, Release::programs, List.of(release.programsJar(), release.jar()), current(Release::programs, List.of()));
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_4_0")
+    void theApiAndTheSettingsForSpringAndHibernateOnlyGrow(Release release) throws Exception {
+        List<Path> old = Stream.concat(Stream.of(release.integrationsJar(), release.jar()), Project.frameworks().stream()).toList();
+        List<Path> current = current(Release::integrations, Project.frameworks());
+        assertOnlyGrows(release, Release::integrations, old, current);
+        assertThat(IntegrationSettings.of(old)).contains("leasehold.cache.defaults.maximumSize Long", "hibernate.leasehold.strict")
+                .isSubsetOf(IntegrationSettings.of(current));
+    }
+
+    /// Returns a jar with the present classes of `modules`, followed by what they need.
+    private List<Path> current(Function<Path, List<Path>> modules, List<Path> libraries) throws IOException {
+        Path jar = Jars.pack(scratch.resolve("current.jar"), classesOf(modules.apply(Project.ROOT)));
+        return Stream.of(List.of(jar), classesOf(Release.modules(Project.ROOT)), libraries).flatMap(List::stream).toList();
+    }
+
+    private static List<Path> classesOf(List<Path> modules) {
+        return modules.stream().map(module -> module.resolve("target/classes")).toList();
     }
 
     /// @param modules finds them in a source tree
-    private void assertOnlyGrows(Release release, Function<Path, List<Path>> modules, Path... jars) throws Exception {
+    private static void assertOnlyGrows(Release release, Function<Path, List<Path>> modules, List<Path> oldJars, List<Path> newJars)
+            throws Exception {
         Set<String> packages = new HashSet<>();
         try (FileSystem tree = release.sources()) {
             Map<String, List<String>> current = exports(modules.apply(Project.ROOT));
@@ -52,11 +76,13 @@ final class ReleasedApiTest {
                 packages.addAll(exported);
             });
         }
-        List<Path> classes = Stream.concat(Release.modules(Project.ROOT).stream(), modules.apply(Project.ROOT).stream()).distinct()
-                .map(module -> module.resolve("target/classes")).toList();
         assertThat(packages).isNotEmpty();
-        assertThat(ApiComparison.breaks(List.of(jars), List.of(Jars.pack(scratch.resolve("current.jar"), classes)), packages,
-                release.guardsInternals())).isEmpty();
+        ApiComparison comparison = new ApiComparison(oldJars, newJars, packages, release.guardsInternals());
+        assertThat(comparison.breaks()).isEmpty();
+        // The overloads up to 0.4.0 are released, so all that can be done is to name them.
+        String named = release.isAtLeast(Release.V0_4_0) ? "" : Files.readString(Project.ROOT.resolve("docs/UPGRADING.md"));
+        assertThat(comparison.overloads()).filteredOn(overload -> !named.contains("`" + overload + "`"))
+                .as("overloads that can make old source ambiguous; give them names of their own").isEmpty();
     }
 
     @ParameterizedTest
@@ -85,11 +111,40 @@ final class ReleasedApiTest {
             sealed interface A { enum B implements A {} } | sealed interface A { enum B implements A {} enum C implements A {} } | cases
             """)
     void aBreakingChangeIsFound(String before, String after, String finding) throws Exception {
-        assertThat(breaks(before, after, false)).singleElement().asString().contains(finding);
+        assertThat(compare(before, after, false).breaks()).singleElement().asString().contains(finding);
+    }
+
+    /// The compiler confirms that each of these overloads breaks the statement beside it.
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            interface A { int a(); %s }                     | default void a(int i) {}     | pool.submit(a::a)      | A.a(int)
+            interface A { void a(); void a(String s); %s }  | default void a(Long l) {}    | a.a(null)              | A.a(Long)
+            interface A { void a(int i, Object o); %s }     | default void a(int i, int j) {} | a.a((Integer) 1, 2) | A.a(int, int)
+            interface A { void a(String... s); %s }         | default void a(Long... l) {} | a.a()                  | A.a(Long[])
+            interface A { int a(); %s }                     | static void a(A a) {}        | Consumer<A> c = A::a   | A.a(A)
+            class A { public A(String s) {} %s }            | public A(Long l) {}          | new A(null)            | new A(Long)
+            class A { protected A(String s) {} %s }         | protected A(Long l) {}       | new A(null) {}         | new A(Long)
+            class A extends Exception { %s }                | public void initCause(A[] a) {} | a.initCause(null)   | A.initCause(A[])
+            class A extends B { public void a(A a) {} } class B { %s } | public void a(Long l) {} | a.a(null)       | A.a(Long)
+            class A { public void a(A a) {} %s }            | @InternalApi public void a(Long l) {} | a.a(null)     | A.a(Long)
+            """)
+    void anOverloadIsFound(String type, String added, String statement, String finding) throws Exception {
+        assertThat(breaks(type.formatted(""), type.formatted(added), false)).containsExactly(finding);
+
+        List<Path> program = List.of(Files.writeString(scratch.resolve("Program.java"), """
+                import java.util.function.Consumer;
+                import sample.A;
+                class Program { void run(A a, java.util.concurrent.ExecutorService pool) { %s; } }
+                """.formatted(statement)));
+        assertThat(Javac.compile(program, scratch.resolve("before").toString(), scratch)).isEmpty();
+        assertThat(Javac.compile(program, scratch.resolve("after").toString(), scratch)).anyMatch(error -> error.contains("ambiguous"));
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            class A { public void a() {} }         | class A { public void a() {} void a(int i) {} }
+            class A {}                             | class A { public void a() {} public void a(int i) {} }
+            class A extends ThreadLocal<A> {}      | class A extends ThreadLocal<A> { public void set(A a) {} }
             class A { void a() {} }                | class A { public void b() {} }
             interface A {}                         | interface A { default void a() {} }
             class A { interface B { enum C {} } }  | class A {}
@@ -102,6 +157,7 @@ final class ReleasedApiTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             class A { @InternalApi public void a() {} }  | class A {}
+            class A { @InternalApi public A() {} }       | class A { @InternalApi public A() {} public A(int i) {} }
             class A { @InternalApi public int a; }       | class A {}
             @InternalApi class A { public void a() {} }  | @InternalApi class A {}
             @InternalApi class A { public enum B { C } } | @InternalApi class A { public enum B { C, D } }
@@ -113,7 +169,12 @@ final class ReleasedApiTest {
     }
 
     private List<String> breaks(String before, String after, boolean guardsInternals) throws Exception {
-        return ApiComparison.breaks(List.of(sample("before", before)), List.of(sample("after", after)), Set.of("sample"), guardsInternals);
+        ApiComparison comparison = compare(before, after, guardsInternals);
+        return Stream.concat(comparison.breaks().stream(), comparison.overloads().stream()).toList();
+    }
+
+    private ApiComparison compare(String before, String after, boolean guardsInternals) throws Exception {
+        return new ApiComparison(List.of(sample("before", before)), List.of(sample("after", after)), Set.of("sample"), guardsInternals);
     }
 
     private Path sample(String name, String declaration) throws IOException {
@@ -124,14 +185,16 @@ final class ReleasedApiTest {
         return Jars.pack(scratch.resolve(name + ".jar"), List.of(scratch.resolve(name)));
     }
 
-    /// Returns the exported packages by the names of their modules. `replication` has no descriptor: programs reach it through `lease`.
+    /// Returns the exported packages by the names of their modules.
     private static Map<String, List<String>> exports(List<Path> modules) throws IOException {
         Map<String, List<String>> exports = new HashMap<>();
         for (Path module : modules) {
             Path descriptor = module.resolve("src/main/java/module-info.java");
+            String name = module.getFileName().toString();
             if (Files.exists(descriptor)) {
-                exports.put(module.getFileName().toString(),
-                        EXPORT.matcher(Files.readString(descriptor)).results().map(match -> match.group(1)).toList());
+                exports.put(name, EXPORT.matcher(Files.readString(descriptor)).results().map(match -> match.group(1)).toList());
+            } else if (AUTOMATIC_EXPORTS.containsKey(name)) {
+                exports.put(name, List.of(AUTOMATIC_EXPORTS.get(name)));
             }
         }
         return exports;

@@ -60,6 +60,10 @@ final class ReleasedFilesTest {
                     added.acquire("passed").unlock();
                     added.acquire("kept").unlock();
                 }
+                if (release.isAtLeast(Release.V0_4_0)) {
+                    new RevisingClient(client, 1).assertHolds(rounds);
+                    new RevisingClient(client, 1).writeRound();
+                }
             }
         }
     }
@@ -81,23 +85,28 @@ final class ReleasedFilesTest {
         }
     }
 
-    @Test
-    void theDumpOf030RestoresWhole() throws Exception {
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    void aLaterDumpRestoresWhole(Release release) throws Exception {
         // JCache needs an address.
         try (TestCluster nodes = Version.startDurable(List.of(Version.CURRENT), directory);
                 Leasehold client = DurableClient.connect(Link.TCP, nodes.endpoints())) {
             DurableClient.awaitInSync(client, 1);
-            restore(Release.V0_3_0, client);
+            restore(release, client);
             assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
             assertHoldsAdded(client, ROUNDS);
             DurableClient.assertArenaHolds(client);
             new VolatileData(client, DurableClient.list(nodes.endpoints())).assertHolds();
+            if (release.isAtLeast(Release.V0_4_0)) {
+                new RevisingClient(client, 0).assertHolds(ROUNDS);
+                new RevisingClient(client, 1).assertHolds(ROUNDS);
+            }
         }
     }
 
     @Tag("long")
     @ParameterizedTest
-    @CsvSource({"V0_2_0, format=1", "V0_3_0, format=2"})
+    @CsvSource({"V0_2_0, format=1", "V0_3_0, format=2", "V0_4_0, format=3"})
     void theDataDirectoryIsDumpedWhole_withoutBeingMigrated(Release release, String format) throws Exception {
         Path stopped = directory.resolve("stopped");
         unpack(Recorder.directoryOf(release), stopped);
@@ -110,6 +119,9 @@ final class ReleasedFilesTest {
             assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
             if (release != Release.V0_2_0) {
                 assertHoldsAdded(client, ROUNDS);
+            }
+            if (release.isAtLeast(Release.V0_4_0)) {
+                new RevisingClient(client, 1).assertHolds(ROUNDS);
             }
         }
     }

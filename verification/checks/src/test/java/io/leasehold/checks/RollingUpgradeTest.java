@@ -1,19 +1,21 @@
 package io.leasehold.checks;
 
 import static io.leasehold.checks.Version.CURRENT;
-import static io.leasehold.checks.Version.V0_3_0;
 
 import io.leasehold.checks.UpgradeLoad.Step;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// Upgrades three members of the previous release one at a time, while a client of that release and a current one keep writing.
+/// Upgrades three members of a release one at a time, while a client of that release and a current one keep writing.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class RollingUpgradeTest {
@@ -22,18 +24,25 @@ final class RollingUpgradeTest {
 
     @Test
     void nothingIsLostOrAppliedTwice() throws Exception {
-        upgrade(Link.TCP, List.of(0, 1, 2));
+        upgrade(Release.V0_4_0, Link.TCP, List.of(0, 1, 2));
     }
 
     @Test
     @Tag("long")
-    void nothingIsLostOrAppliedTwice_overSharedMemory_whenTheFounderComesLast() throws Exception {
-        upgrade(Link.SHARED_MEMORY, List.of(2, 1, 0));
+    void nothingIsLostOrAppliedTwice_from030() throws Exception {
+        upgrade(Release.V0_3_0, Link.TCP, List.of(0, 1, 2));
     }
 
-    private void upgrade(Link link, List<Integer> order) throws Exception {
-        try (TestCluster nodes = Version.startDurable(List.of(V0_3_0, V0_3_0, V0_3_0), directory);
-                ReleasedClient released = ReleasedClient.of(Release.V0_3_0, UpgradeLoad.class, link, nodes.endpoints());
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    @Tag("long")
+    void nothingIsLostOrAppliedTwice_overSharedMemory_whenTheFounderComesLast(Release release) throws Exception {
+        upgrade(release, Link.SHARED_MEMORY, List.of(2, 1, 0));
+    }
+
+    private void upgrade(Release release, Link link, List<Integer> order) throws Exception {
+        try (TestCluster nodes = Version.startDurable(Collections.nCopies(3, Version.of(release)), directory);
+                ReleasedClient released = ReleasedClient.of(release, UpgradeLoad.class, link, nodes.endpoints());
                 UpgradeLoad current = new UpgradeLoad(link, nodes.endpoints())) {
             run(released, current, Step.LISTEN, Step.BEGIN, Step.ADVANCE);
             for (int node : order) {
