@@ -167,7 +167,6 @@ final class ClusterProcessesTest {
     }
 
     @Test
-    @Tag("long")
     void aClientThatIsKilledLeavesWhatHasAName() throws Exception {
         Process client = java(ClusterClient.class, conf.toString(), id, Integer.toString(NODES));
         clients.add(client);

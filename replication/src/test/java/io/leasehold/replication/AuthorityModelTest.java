@@ -7,12 +7,11 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Has Spin search all states of `authority.pml`, the model of the rule for one-sided reads.
 @Timeout(600)
@@ -20,12 +19,12 @@ final class AuthorityModelTest {
     @TempDir
     Path scratch;
 
-    private String search(String variant) throws IOException, InterruptedException {
+    private String search(String variant, String optimisation, String searchOption) throws IOException, InterruptedException {
         try (InputStream model = getClass().getResourceAsStream("/authority.pml")) {
             Files.copy(model, scratch.resolve("authority.pml"));
         }
         run("spin", "-D" + variant, "-a", "authority.pml");
-        run("gcc", "-O1", "-w", "-DSAFETY", "-DCOLLAPSE", "-o", "pan", "pan.c");
+        run("gcc", optimisation, "-w", "-DSAFETY", "-D" + searchOption, "-o", "pan", "pan.c");
         return run("./pan", "-w24");
     }
 
@@ -38,13 +37,14 @@ final class AuthorityModelTest {
 
     @Test
     void noReadIsStale() throws Exception {
-        assertThat(search("WHOLE_RULE")).contains("errors: 0").doesNotContain("Search not completed", "too small");
+        assertThat(search("WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0").doesNotContain("Search not completed", "too small");
     }
 
+    /// A search ends at its first stale read. Each takes the order of processes or transitions that leads there soon.
     @ParameterizedTest
-    @ValueSource(strings = {"NO_WAIT", "NO_DRIFT_MARGIN", "NO_GATE_TERM", "NO_FINAL_CHECK", "NO_WAIT_AFTER_SNAPSHOT"})
-    @Tag("long")
-    void eachPartOfTheRuleIsNeeded(String variant) throws Exception {
-        assertThat(search(variant)).contains("assertion violated");
+    @CsvSource({"NO_WAIT, T_REVERSE", "NO_DRIFT_MARGIN, P_REVERSE", "NO_GATE_TERM, T_REVERSE", "NO_FINAL_CHECK, T_REVERSE",
+        "NO_WAIT_AFTER_SNAPSHOT, T_REVERSE"})
+    void eachPartOfTheRuleIsNeeded(String variant, String order) throws Exception {
+        assertThat(search(variant, "-O0", order)).contains("assertion violated");
     }
 }

@@ -228,7 +228,6 @@ final class ObjectsTest {
         }
     }
 
-    @Tag("long")
     @Test
     void aPoisonOperationSuspendsOnlyItsObject_alsoAtReplay_untilTheCauseIsMended() {
         try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {

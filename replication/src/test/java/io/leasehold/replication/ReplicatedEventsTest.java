@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,7 +68,6 @@ final class ReplicatedEventsTest implements RunSeed.Reported {
     }
 
     @Test
-    @Tag("long")
     void theNumbersOfEventsOutlastASnapshotAndARestart(@TempDir Path root) {
         try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             var map = cluster.connect().map("m", Codec.INT, Codec.BYTES).timeout(TestCluster.LONG).events().replicas(1).open();

@@ -211,7 +211,6 @@ final class RemoteLockTest {
         }
     }
 
-    @Tag("long")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aHolderThatIsCutOffIsSignalled_andAnotherTakesOver(boolean isSilent) throws Exception {

@@ -3,98 +3,125 @@ package io.leasehold.checks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
-import com.google.common.collect.Multimap;
-import com.google.common.collect.Multimaps;
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import io.leasehold.checks.TestSources.Runs;
+import io.leasehold.checks.TestSources.TestMethod;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// Keeps the tables of `docs/VERIFICATION.md` true: the quick tier runs each test that they name, unless a remark says what does.
+/// Keeps the tables of `docs/VERIFICATION.md` true: the quick tier runs the methods that `guarantees.txt` names for each row.
 final class GuaranteesTest {
-    private static final String LONG = "long tier";
-    private static final String DEVICE = "RDMA device";
+    private static final Map<String, Runs> REMARKS = Map.of("long tier", Runs.LONG, "RDMA device", Runs.ON_DEVICE);
+    private static final Pattern TABLE = Pattern.compile("\\| Guarantee \\| Tests? \\|\n.*\n((?:\\|.*\n)+)");
     private static final Pattern MENTION = Pattern.compile("`([^`]+)`(?: \\(([^)]+)\\))?");
-    private static final Pattern CLASS = Pattern.compile("(?m)^(?:public |final |abstract )*(?:class|interface) ");
-    private static final Pattern ANNOTATIONS = Pattern.compile("(?m)(?:^    @.*\\n(?:^            .*\\n)*)+");
-    private static final Pattern TEST = Pattern.compile("@(Test|TestFactory|ParameterizedTest|RepeatedTest|Property|Example)\\b");
+    private static final Pattern ENTRY = Pattern.compile("(\\w+) (\\w+)\\.(\\w+|\\*)");
 
-    private final Multimap<String, Path> sources;
-
-    GuaranteesTest() throws IOException {
-        List<Path> tests = Project.files(Project.ROOT, ".java").stream().map(Project.ROOT::relativize)
-                .filter(file -> file.toString().contains("/src/test/") && !file.toString().contains("target/")).toList();
-        sources = Multimaps.index(tests, file -> file.getFileName().toString().replace(".java", ""));
+    private record Entry(String type, String method) {
     }
 
-    private static String read(Path file) {
-        try {
-            return Files.readString(Project.ROOT.resolve(file));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /// What runs the tests of a source file: nothing to remark, if the quick tier runs any.
-    private static String remarkFor(String source) {
-        String head = source.substring(0, CLASS.matcher(source).results().findFirst().orElseThrow().start());
-        List<String> tests = ANNOTATIONS.matcher(source).results().map(MatchResult::group).filter(TEST.asPredicate()).toList();
-        boolean isLong = head.contains("@Tag(\"long\")")
-                || (!tests.isEmpty() && tests.stream().allMatch(test -> test.contains("@Tag(\"long\")") || test.contains("@Disabled")));
-        return head.contains("@Tag(\"rdma\")") ? DEVICE : isLong ? LONG : "";
-    }
-
-    private Stream<String> remarksFor(String name) {
-        if (name.matches("p\\d\\d_\\w+")) {
-            return Stream.of("").filter(_ -> read(sources.get("LeaseContract").iterator().next()).contains(" " + name + "("));
-        }
-        if (name.endsWith(".sh")) {
-            return Stream.of(LONG).filter(_ -> read(Path.of("bin/test")).contains(name));
-        }
-        return sources.get(name).stream().map(file -> remarkFor(read(file)));
-    }
-
-    private List<String> faultsOf(String page) {
+    private static List<String> faultsOf(String page, List<String> index, TestSources tests) throws IOException {
         List<String> faults = new ArrayList<>();
-        boolean isOfGuarantees = false;
-        for (String line : page.lines().toList()) {
-            if (line.matches("\\|.* Guarantee \\| Tests? \\|") || !line.startsWith("|")) {
-                isOfGuarantees = line.startsWith("|");
-            } else if (isOfGuarantees && !line.startsWith("|---")) {
-                String cell = Splitter.on('|').omitEmptyStrings().splitToList(line).getLast();
-                boolean isCovered = false;
-                for (MatchResult mention : MENTION.matcher(cell).results().toList()) {
-                    String remark = mention.group(2) == null ? "" : mention.group(2);
-                    if (remarksFor(mention.group(1)).noneMatch(remark::equals)) {
-                        faults.add(mention.group() + " is missing, or runs in " + remarksFor(mention.group(1)).toList());
-                    }
-                    isCovered |= !remark.equals(LONG);
-                }
-                if (!isCovered) {
-                    faults.add("only the long tier tests" + cell);
-                }
+        ListMultimap<String, Entry> entries = ArrayListMultimap.create();
+        for (String line : index) {
+            Matcher entry = ENTRY.matcher(line);
+            if (entry.matches()) {
+                entries.put(entry.group(1), new Entry(entry.group(2), entry.group(3)));
+            } else if (!line.isEmpty() && !line.startsWith("#")) {
+                faults.add("malformed: " + line);
             }
+        }
+        for (String row : TABLE.matcher(page).results().flatMap(table -> table.group(1).lines()).toList()) {
+            List<String> cells = Splitter.on('|').trimResults().omitEmptyStrings().splitToList(row);
+            String id = cells.getFirst();
+            faultsOfRow(cells.getLast(), entries.removeAll(id), tests).forEach(fault -> faults.add(id + ": " + fault));
+        }
+        entries.keySet().forEach(id -> faults.add(id + " has no row"));
+        return faults;
+    }
+
+    private static List<String> faultsOfRow(String cell, List<Entry> entries, TestSources tests) throws IOException {
+        List<String> faults = new ArrayList<>();
+        for (Entry entry : entries) {
+            List<Runs> runs = tests.of(entry.type).stream().filter(test -> entry.method.equals("*") || entry.method.equals(test.name()))
+                    .map(TestMethod::runs).distinct().toList();
+            if (!runs.equals(List.of(Runs.QUICK))) {
+                faults.add(entry.type + "." + entry.method + (runs.isEmpty() ? " is no test" : " runs " + runs));
+            }
+        }
+        for (MatchResult mention : MENTION.matcher(cell).results().toList()) {
+            String name = mention.group(1);
+            if (mention.group(2) != null) {
+                if (!runsAs(REMARKS.get(mention.group(2)), name, tests)) {
+                    faults.add("wrong remark: " + mention.group());
+                }
+            } else if (entries.stream().noneMatch(entry -> name.equals(entry.type) || name.equals(entry.method))) {
+                faults.add("no method of " + name + " is listed");
+            }
+        }
+        if (entries.isEmpty() && !cell.contains("(RDMA device)")) {
+            faults.add("no quick method is listed");
         }
         return faults;
     }
 
-    @Test
-    void eachGuaranteeHasATestInTheQuickTier_orSaysWhatItNeeds() {
-        assertThat(faultsOf(read(Path.of("docs/VERIFICATION.md")))).isEmpty();
+    private static boolean runsAs(Runs remarked, String name, TestSources tests) throws IOException {
+        if (name.endsWith(".sh")) {
+            return remarked == Runs.LONG && Files.readString(Project.ROOT.resolve("bin/test")).contains(name);
+        }
+        return !tests.of(name).isEmpty() && tests.of(name).stream().allMatch(test -> test.runs() == remarked);
     }
 
     @Test
-    void anUntrueRowIsNoticed() {
-        String table = "| Guarantee | Tests |\n|---|---|\n| It holds. | %s |";
-        assertThat(faultsOf(table.formatted("`ManualTest`"))).isEmpty();
-        assertThat(List.of("`NoSuchTest`", "`p99_none`", "`VerbsConformanceTest`", "`LocalLeaseProperties`",
-                "`LocalLeaseProperties` (long tier)", "`ManualTest` (RDMA device)", "none"))
-                .allSatisfy(cell -> assertThat(faultsOf(table.formatted(cell))).isNotEmpty());
+    void eachGuaranteeHasMethodsInTheQuickTier_orNeedsADevice() throws IOException {
+        TestSources tests = new TestSources(Project.files(Project.ROOT, ".java").stream()
+                .filter(file -> !Project.ROOT.relativize(file).toString().contains("target/")).toList());
+        assertThat(faultsOf(Files.readString(Project.ROOT.resolve("docs/VERIFICATION.md")),
+                Files.readAllLines(Project.MODULE.resolve("guarantees.txt")), tests)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            `SomeTest`               | G1 SomeTest.slow     | runs [LONG]
+            `SomeTest`               | G1 SomeTest.*        | LONG
+            `SomeTest`               | G1 SomeTest.off      | runs [NEVER]
+            `SomeTest`               | G1 SomeTest.verbs    | runs [ON_DEVICE]
+            `SomeTest`               | G1 SomeTest.plain    | is no test
+            `SomeTest`               | G1 SomeTest.renamed  | is no test
+            `SlowTest`               | G1 SlowTest.quick    | runs [LONG]
+            `SlowTest`               | G1 SlowTest.slow     | is no test
+            `SomeTest`, `SlowTest`   | G1 SomeTest.quick    | no method of SlowTest
+            `SomeTest` (RDMA device) | G1 SomeTest.quick    | wrong remark
+            `SlowTest` (long tier)   | ''                   | no quick method
+            `SomeTest`               | G2 SomeTest.quick    | G2 has no row
+            `SomeTest`               | G1 SomeTest          | malformed
+            """)
+    void anUntrueRowIsNoticed(String cell, String entry, String fault, @TempDir Path folder) throws IOException {
+        TestSources tests = new TestSources(List.of(Files.writeString(folder.resolve("SomeTest.java"), """
+                class SomeTest {
+                    @Test void quick() {}
+                    @Test @Tag("long") void slow() {}
+                    @Test @Tag("rdma") void verbs() {}
+                    @Test @Disabled void off() {}
+                    void plain() {}
+                }
+                """), Files.writeString(folder.resolve("SlowTest.java"), """
+                @Tag("long") class SlowTest extends SomeTest { @Override void slow() {} }
+                """)));
+        String table = "| | Guarantee | Tests |\n|---|---|---|\n| G1 | It holds. | %s |\n";
+
+        assertThat(faultsOf(table.formatted("`SomeTest`"), List.of("G1 SomeTest.quick"), tests)).isEmpty();
+        assertThat(faultsOf(table.formatted(cell), List.of(entry), tests)).anyMatch(found -> found.contains(fault));
     }
 }
