@@ -105,13 +105,7 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The rules of the architecture, as tests. -->
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- ArchitectureTest checks it too. -->
+    <!-- ShownValuesTest shows what it stores. -->
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-jcache</artifactId>

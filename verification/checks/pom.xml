@@ -94,6 +94,11 @@
       <!-- Only XML reports need it, and javac warns about the Class-Path of its manifest. -->
       <exclusions><exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>jaxb-runtime</artifactId></exclusion></exclusions>
     </dependency>
+    <!-- The rules of the architecture, as tests. -->
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Test engine. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId>

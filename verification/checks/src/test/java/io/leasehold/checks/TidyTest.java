@@ -1,4 +1,4 @@
-package io.leasehold;
+package io.leasehold.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +46,7 @@ final class TidyTest {
 
     @Test
     void sourcesAreTidy() throws IOException {
-        Path root = repositoryRoot();
+        Path root = Project.ROOT;
         List<Path> files = javaFiles(root);
         assertThat(files).as("Java files under %s", root).hasSizeGreaterThanOrEqualTo(FILES_MIN);
         Stream<String> untidy = files.stream().flatMap(file -> check(root.relativize(file).toString(), read(file)).stream());
@@ -201,15 +201,5 @@ final class TidyTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private static Path repositoryRoot() {
-        Path start = Path.of("").toAbsolutePath();
-        for (Path directory = start; directory != null; directory = directory.getParent()) {
-            if (Files.exists(directory.resolve("bin/leasehold"))) {
-                return directory;
-            }
-        }
-        throw new AssertionError("no directory with bin/leasehold above " + start);
     }
 }

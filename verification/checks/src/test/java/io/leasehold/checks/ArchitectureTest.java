@@ -1,4 +1,4 @@
-package io.leasehold;
+package io.leasehold.checks;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -146,7 +146,7 @@ final class ArchitectureTest {
         "structures, internal/format, node|client|admin", "structures, internal/(replicated/)?protocol, node|client|admin",
         "structures, internal/object, node|client|admin", "structures, (?!internal/node), node"})
     void noImportCrossesTheWall(String module, String side, String others) throws IOException {
-        Path root = Path.of("..", module, "src/main/java/io/leasehold", module);
+        Path root = Project.ROOT.resolve(module, "src/main/java/io/leasehold", module);
         String forbidden = "import (static )?io.leasehold." + module + ".internal.(" + others + ")\\..*";
         try (Stream<Path> tree = Files.walk(root)) {
             assertThat(tree.filter(file -> root.relativize(file).toString().matches(side + ".*\\.java"))).isNotEmpty()
