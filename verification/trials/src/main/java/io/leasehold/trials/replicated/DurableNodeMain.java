@@ -27,7 +27,7 @@ import java.util.function.LongSupplier;
 public final class DurableNodeMain {
     /// The policy stops at each request of this principal to write. It prints the name of its thread, and goes on after a line of input.
     static final String STALLER = "staller";
-    static final String REFUSED = "refused: ";
+    static final String REFUSED = "it refuses to start: ";
     static final SessionOptions TCP = overTcp(SessionOptions.defaults());
 
     private DurableNodeMain() {
