@@ -32,7 +32,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- The launcher of child JVMs, and through it the library and the testkit. -->
+    <!-- Through it come the rig, the library and the testkit. -->
     <dependency>
       <groupId>io.leasehold</groupId><artifactId>leasehold-trials</artifactId><version>${project.version}</version>
       <scope>test</scope>

@@ -23,6 +23,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Child;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.GroupMoves;
@@ -242,8 +243,9 @@ final class CrossVersionTest {
             assertThatThrownBy(() -> replicateLocks(nodes, released, false)).hasMessageContaining("are of 0.2.0");
 
             nodes.stop(0);
-            assertThatThrownBy(nodes.logsIn(directory).node(0).release(CURRENT.classPath())::start)
-                    .hasMessageContainingAll("exit code 1;", "node 1 runs 0.2.0", "0.3.0 first, or stop all");
+            Child refusing = nodes.logsIn(directory).node(0).release(CURRENT.classPath()).launch();
+            assertThat(refusing.process().waitFor()).as(refusing::log).isOne();
+            assertThat(refusing.log()).contains("node 1 runs 0.2.0", "0.3.0 first, or stop all");
             nodes.node(0).release(V0_2_0.classPath()).start();
             current.awaitInSync();
             nodes.stop(0);
