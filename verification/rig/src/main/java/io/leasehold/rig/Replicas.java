@@ -63,15 +63,20 @@ public final class Replicas {
     /// @throws AssertionError with the last response, after [TestCluster#LONG]
     public static List<Members.Member> await(Supplier<Members> members, Predicate<LeaseException> isTransient, String what,
             Predicate<List<Members.Member>> condition) {
+        return poll(() -> members.get().list(), isTransient, what, condition);
+    }
+
+    /// As [#await], for any call.
+    public static <T> T poll(Supplier<T> call, Predicate<LeaseException> isTransient, String what, Predicate<T> condition) {
         Object last = "";
         Stopwatch watch = Stopwatch.createStarted();
         for (int polls = 1; watch.elapsed().compareTo(TestCluster.LONG) < 0 && !Thread.currentThread().isInterrupted(); polls++) {
             try {
-                List<Members.Member> list = members.get().list();
-                if (condition.test(list)) {
-                    return list;
+                T result = call.get();
+                if (condition.test(result)) {
+                    return result;
                 }
-                last = list;
+                last = result;
             } catch (LeaseException e) {
                 if (!isTransient.test(e)) {
                     throw e;

@@ -9,7 +9,7 @@ import java.util.Set;
 enum Action {
     REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
     RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, IDLE, FULL_NODE, FULL_CACHE, BURST,
-    CROWD, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+    CROWD, KILL_CLIENT, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
 
     boolean suits(Plan.Deployment deployment) {
         if (deployment.hasDisks() || compareTo(ONE_WAY_CUT) >= 0) {
@@ -26,6 +26,8 @@ enum Action {
             case WRONG_CLOCK -> deployment.isDurable() && deployment.nodes() > 2 && !deployment.hasProcesses();
             case PAUSE -> deployment.link() == Link.TCP || deployment.hasProcesses();
             case CUT -> deployment.link() == Link.TCP;
+            // A plan adds it together with the structures that the client uses.
+            case KILL_CLIENT -> false;
             default -> true;
         };
     }
@@ -46,7 +48,7 @@ enum Action {
     /// What the manual allows it to do to the calls of an application.
     Set<Harm> harms() {
         return switch (this) {
-            case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE -> Set.of();
+            case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE, KILL_CLIENT -> Set.of();
             case RESTART, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
             case BURST -> Set.of(Harm.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);

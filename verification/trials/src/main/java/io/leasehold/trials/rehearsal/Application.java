@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -63,7 +64,7 @@ final class Application {
             boolean opensOften = random.nextInt(5) == 0;
             String name = subject.name + ", user " + number;
             subject.threads.add((random.nextInt(3) == 0 ? Thread.ofVirtual() : Thread.ofPlatform().daemon()).name(name).start(
-                    () -> attempt(subject, name, () -> subject.work(user, opensOften, paceNanos, () -> isOver))));
+                    () -> attempt(subject, name, () -> new Worker<>(subject, user).work(opensOften, paceNanos, () -> isOver))));
         }
     }
 
@@ -81,13 +82,13 @@ final class Application {
         Map<Subject<?>, Long> before = Maps.toMap(subjects, subject -> subject.operations.sum());
         Uninterruptibles.sleepUninterruptibly(CALM);
         before.forEach((subject, count) -> Await.until(TestCluster.LONG, subject.name + " is used", () -> failed.contains(subject)
-                || subject.complaint != null || subject.operations.sum() > count
-                || (subject.replicas == 0 && !subject.recreates() && !subject.upheavals.isEmpty())));
+                || subject.complaint != null || subject.operations.sum() > count || subject.mayBeLostInPart(Span.now())));
     }
 
     /// Lets the users end, each after a call that has succeeded.
     void stop() {
         isOver = true;
+        subjects.forEach(subject -> subject.threads.forEach(LockSupport::unpark));
     }
 
     /// Stops the users, and reads all that the structures hold.
@@ -106,7 +107,7 @@ final class Application {
             if (complaint != null) {
                 journal.find(subject.name, Throwables.getStackTraceAsString(complaint));
             } else if (!failed.contains(subject)) {
-                attempt(subject, subject.name + ", in the end", () -> subject.checkAll(last));
+                attempt(subject, subject.name + ", in the end", new Worker<>(subject, last)::checkAll);
             }
         }
     }

@@ -33,7 +33,7 @@ final class CellSubject extends Subject<CellSubject.Cells> {
     }
 
     CellSubject(Setting setting, Kind kind) {
-        super(setting);
+        super(setting, false);
         this.kind = kind;
     }
 
@@ -107,7 +107,7 @@ final class CellSubject extends Subject<CellSubject.Cells> {
         if (user.chance(2)) {
             check(cells, cell, user);
         } else {
-            long value = user.chance(4) ? Register.ABSENT : cells.holdsOneBit ? 1 : nextVersion();
+            long value = user.chance(4) ? Register.ABSENT : cells.holdsOneBit ? 1 : Values.nextVersion();
             register.write(user.number(), Map.of(cell, value)).run(() -> cells.write.accept(cell, value));
         }
     }

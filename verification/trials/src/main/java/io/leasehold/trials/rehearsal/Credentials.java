@@ -2,6 +2,7 @@ package io.leasehold.trials.rehearsal;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.rdma.Tls;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.testsupport.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,13 +10,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// The certificates, tokens and policy of a secured site, as files that all its nodes read. Thread-safe.
 final class Credentials {
     static final String OPERATOR = "ops";
     static final String APPLICATION = "shop";
     static final String NEIGHBOUR = "neighbour";
-    private static final List<String> PRINCIPALS = List.of(OPERATOR, APPLICATION, NEIGHBOUR);
+    static final String DOOMED = "doomed";
+    private static final List<String> PRINCIPALS = List.of(OPERATOR, APPLICATION, NEIGHBOUR, DOOMED);
 
     private final Path root;
     private final Certificates authority;
@@ -57,7 +60,7 @@ final class Credentials {
     /// Takes the application's token away, or else its right to write.
     void revoke(boolean isToken) throws IOException {
         if (isToken) {
-            writeTokens(List.of(OPERATOR, NEIGHBOUR));
+            writeTokens(List.of(OPERATOR, NEIGHBOUR, DOOMED));
         } else {
             writePolicy("read");
         }
@@ -69,7 +72,7 @@ final class Credentials {
 
     private void writePolicy(String level) throws IOException {
         write("policy", String.join("\n", OPERATOR + " admin *", APPLICATION + " " + level + " *", NEIGHBOUR + " write *",
-                NEIGHBOUR + " quota sessions=20 memory=" + mebibytes / 4 + "m"));
+                DOOMED + " write *", NEIGHBOUR + " quota sessions=20 memory=" + mebibytes / 4 + "m"));
     }
 
     Path policy() {
@@ -90,7 +93,13 @@ final class Credentials {
         return List.of("--tls-ca", authority.authority(), "--token-file", file("token"));
     }
 
-    Tls ofClient(String principal) {
-        return Tls.builder().trust(authority.authority()).token(tokenOf(principal)).build();
+    Path authority() {
+        return authority.authority();
+    }
+
+    /// Gives a client the principal's token if there is a certificate authority, and otherwise its bare name.
+    static Leasehold.Builder identify(Leasehold.Builder client, String principal, @Nullable Path authority) {
+        return authority == null ? client.principal(principal)
+                : client.tls(Tls.builder().trust(authority).token(tokenOf(principal)).build());
     }
 }

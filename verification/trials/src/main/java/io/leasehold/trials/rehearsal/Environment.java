@@ -2,6 +2,7 @@ package io.leasehold.trials.rehearsal;
 
 import io.leasehold.structures.Leasehold;
 import io.leasehold.trials.driver.Harness;
+import java.io.IOException;
 
 /// The nodes of a rehearsal, and whoever carries out its steps.
 interface Environment extends Harness<Plan.Step>, AutoCloseable {
@@ -12,6 +13,10 @@ interface Environment extends Harness<Plan.Step>, AutoCloseable {
 
     /// A client that may also destroy.
     Leasehold connectAsOperator();
+
+    /// Comes before the first scene, when the application is at work.
+    default void prepare() throws IOException {
+    }
 
     @Override
     void close();

@@ -1,12 +1,22 @@
 package io.leasehold.trials.rehearsal;
 
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
-/// When the schedule lets calls fail, and for which reasons. Thread-safe.
+/// When the schedule lets calls fail, and for which reasons. An excuse lapses when its fault has been over for a grace period.
+/// Thread-safe.
 final class Excuses {
     /// Clients reconnect with a backoff, memory leaves its quarantine, and nodes take up changed files.
-    private static final long GRACE_NANOS = 5_000_000_000L;
+    static final long GRACE_NANOS = 5_000_000_000L;
 
     private final List<Excuse> all = new CopyOnWriteArrayList<>();
 
@@ -23,13 +33,46 @@ final class Excuses {
         all.stream().map(Excuse::span).filter(span -> span.end() == Span.NEVER).forEach(Span::finish);
     }
 
-    /// Whether the run has had nothing but one such harm, which has begun after that time.
-    boolean isFirstAndOnly(Harm harm, long after) {
-        return all.size() == 1 && all.getFirst().harm == harm && all.getFirst().span.begin > after;
+    /// Whether nothing but one such harm may have met a call from `begin`, and that has begun after `settled`.
+    boolean isOnly(Harm harm, long begin, long settled) {
+        List<Excuse> met = since(begin).toList();
+        return met.size() == 1 && met.getFirst().harm == harm && met.getFirst().span.begin > settled;
     }
 
     /// Whether that harm may have met a call which has run from `begin` until now.
     boolean covers(Harm harm, long begin) {
-        return all.stream().anyMatch(excuse -> excuse.harm == harm && excuse.span.end() > begin - GRACE_NANOS);
+        return since(begin).anyMatch(excuse -> excuse.harm == harm);
+    }
+
+    boolean haveLapsed() {
+        return since(Span.now()).findAny().isEmpty();
+    }
+
+    private Stream<Excuse> since(long begin) {
+        return all.stream().filter(excuse -> excuse.span.end() > begin - GRACE_NANOS);
+    }
+
+    /// Returns whether the failure says that the handle is of no further use, and throws it unless the schedule explains it.
+    ///
+    /// @param opened when the handle was opened
+    boolean judge(Subject<?> subject, RuntimeException failure, long opened, Span call) {
+        long begin = call.begin;
+        boolean hasUsedUpShortTimeout = subject.timeout.compareTo(Subject.PATIENT) < 0 && call.end() - begin >= subject.timeout.toNanos();
+        boolean isExcused = switch (failure) {
+            case NoSuchNameException _, NodeRestartedException _ -> subject.mayBeGone(opened, begin);
+            case AccessDeniedException _ -> covers(Harm.REFUSAL, begin);
+            case CapacityException _ -> (subject.isCapped && subject instanceof JobSubject) || covers(Harm.SHORTAGE, begin);
+            case LeaseExpiredException _ -> subject.mayBeAway(begin);
+            case NodeUnavailableException _, OutcomeUnknownException _, LeaseConflictException _ ->
+                subject.mayBeAway(begin) || hasUsedUpShortTimeout;
+            case IllegalArgumentException _ -> !subject.upheavals.isEmpty() && covers(Harm.FEWER_MEMBERS, begin)
+                    && failure.toString().contains("'" + subject.name + "' needs " + subject.replicas + " durable nodes");
+            default -> false;
+        };
+        if (!isExcused) {
+            throw new AssertionError(failure + ", which the schedule does not explain, in a call from " + call, failure);
+        }
+        return failure instanceof NoSuchNameException || failure instanceof NodeRestartedException
+                || failure instanceof LeaseExpiredException;
     }
 }

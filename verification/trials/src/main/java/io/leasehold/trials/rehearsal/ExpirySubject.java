@@ -43,10 +43,12 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
     static final class Use implements AutoCloseable {
         private final RemoteHashMap<Long, Long> map;
         private final Set<Long> heard = ConcurrentHashMap.newKeySet();
+        private final long opened;
         /// Since when it has had no gap.
         private volatile long since = Span.NEVER;
 
-        private Use(RemoteHashMap<Long, Long> map) {
+        private Use(long opened, RemoteHashMap<Long, Long> map) {
+            this.opened = opened;
             this.map = map;
         }
 
@@ -57,7 +59,7 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
     }
 
     ExpirySubject(Setting setting) {
-        super(setting);
+        super(setting, false);
         partitions = setting.mayHavePartitions() ? setting.random().nextInt(3) : 0;
         bystanders = Plan.pick(List.of(0, 6 * BATCH), setting.random());
     }
@@ -66,7 +68,7 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
     Use open(User user) {
         MapBuilder<Long, Long> builder = user.client().map(name, Codec.LONG, Codec.LONG).timeout(timeout).events();
         builder = replicas > 0 ? builder.replicas(replicas) : builder;
-        return new Use((partitions > 0 ? builder.partitions(partitions) : builder).open());
+        return new Use(Span.now(), (partitions > 0 ? builder.partitions(partitions) : builder).open());
     }
 
     @Override
@@ -83,7 +85,7 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
         if (from < bystanders) {
             use.map.putAll(Maps.toMap(LongStream.range(from, from + BATCH).map(key -> -1 - key).iterator(), key -> key));
         } else if (entries.isEmpty() || user.chance(2)) {
-            Entry entry = new Entry(nextVersion(), user.chance(3) ? LASTING : Duration.ofMillis(user.random().nextInt(1, 3000)),
+            Entry entry = new Entry(Values.nextVersion(), user.chance(3) ? LASTING : Duration.ofMillis(user.random().nextInt(1, 3000)),
                     new Change(user.number()));
             entries.add(entry);
             entry.write.run(() -> use.map.set(entry.key, entry.key, entry.timeToLive));
@@ -111,7 +113,7 @@ final class ExpirySubject extends Subject<ExpirySubject.Use> {
 
     private void checkEvent(Use use, Entry entry) {
         if (entry.write.isAcknowledged() && use.since < entry.write.span.begin && entry.due() + LATE_NANOS < Span.now()
-                && !use.heard.contains(entry.key) && upheavals.isEmpty() && !mayBeAway(entry.due())
+                && !use.heard.contains(entry.key) && !mayBeGone(use.opened, entry.write.span.begin) && !mayBeAway(entry.due())
                 && !excuses.covers(Harm.ONE_NODE_AWAY, entry.due()) && !excuses.covers(Harm.SHORTAGE, entry.due())) {
             throw new AssertionError("a listener has had neither an expiry nor a gap for " + entry);
         }

@@ -20,13 +20,11 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
     private static final long HANDLING_NANOS = 30_000_000;
 
     private final Parcels parcels = new Parcels(upheavals);
-    private final boolean recreates;
     private final boolean changesSettings;
     private final Duration visibility;
 
     JobSubject(Setting setting) {
-        super(setting);
-        recreates = setting.drawRecreates();
+        super(setting, setting.drawRecreates());
         changesSettings = setting.random().nextInt(4) == 0;
         visibility = Duration.ofMillis(setting.random().nextBoolean() ? 300 : 60_000);
     }
@@ -44,8 +42,9 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
         long begin = Span.now();
         if (draw < 45) {
             Duration delay = DELAYS.get(user.random().nextInt(DELAYS.size()));
-            List<Long> ids = Stream.generate(Subject::nextVersion).limit(user.random().nextInt(1, 4)).toList();
-            parcels.add(user.number(), ids, delay).run(() -> queue.addAll(Lists.transform(ids, id -> text(0, id, user.random())), delay));
+            List<Long> ids = Stream.generate(Values::nextVersion).limit(user.random().nextInt(1, 4)).toList();
+            parcels.add(user.number(), ids, delay)
+                    .run(() -> queue.addAll(Lists.transform(ids, id -> values.text(0, id, user.random())), delay));
         } else if (draw < 48) {
             cancel(queue, user);
         } else if (draw < 50) {
@@ -57,13 +56,14 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
         } else if (draw < 99) {
             long _ = queue.redriveAll();
         } else {
-            expectRefusal(() -> queue.add(text(0, nextVersion(), TOO_LONG)));
+            expectRefusal(() -> queue.add(values.text(0, Values.nextVersion(), TOO_LONG)));
         }
     }
 
     private void cancel(RemoteWorkQueue<String> queue, User user) {
-        long version = nextVersion();
-        long id = parcels.add(user.number(), List.of(version), Duration.ZERO).run(() -> queue.submit(text(0, version, 10)), _ -> true);
+        long version = Values.nextVersion();
+        long id = parcels.add(user.number(), List.of(version), Duration.ZERO)
+                .run(() -> queue.submit(values.text(0, version, 10)), _ -> true);
         boolean _ = parcels.end(version, new Change(user.number())).run(() -> queue.cancel(id), isCancelled -> isCancelled);
     }
 
@@ -73,7 +73,7 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
         try (Leasehold own = user.client().existingOnly()) {
             RemoteWorkQueue<String> other = own.workQueue(name, Codec.UTF_8).timeout(timeout).open();
             JobWorker _ = own.workQueue(name, Codec.UTF_8).timeout(timeout).open().work(2, job -> {
-                long version = versionOf(0, job.value());
+                long version = values.versionOf(0, job.value());
                 try {
                     parcels.deliver(version, begin);
                     LockSupport.parkNanos(HANDLING_NANOS);
@@ -92,7 +92,7 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
     }
 
     private void settle(List<Job<String>> jobs, long begin, User user) {
-        jobs.forEach(job -> parcels.deliver(versionOf(0, job.value()), begin));
+        jobs.forEach(job -> parcels.deliver(values.versionOf(0, job.value()), begin));
         // A slow consumer still holds its jobs when the operator acts.
         LockSupport.parkNanos(!jobs.isEmpty() && user.chance(30) ? user.random().nextLong(2_000_000_000) : 0);
         for (Job<String> job : jobs) {
@@ -100,7 +100,8 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
                 case 0 -> job.release(Duration.ofMillis(user.random().nextInt(100)));
                 case 1 -> job.renew();
                 case 2 -> job.reject();
-                default -> parcels.end(versionOf(0, job.value()), new Change(user.number())).run(job::acknowledge, wasHeld -> wasHeld);
+                default -> parcels.end(values.versionOf(0, job.value()), new Change(user.number()))
+                        .run(job::acknowledge, wasHeld -> wasHeld);
             }
         }
     }
@@ -108,7 +109,7 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
     @Override
     void checkAll(RemoteWorkQueue<String> queue, User user) {
         long begin = Span.now();
-        List<Long> rest = queue.scan().map(job -> versionOf(0, job.value())).toList();
+        List<Long> rest = queue.scan().map(job -> values.versionOf(0, job.value())).toList();
         if (Set.copyOf(rest).size() < rest.size()) {
             throw new AssertionError("the queue holds a job twice");
         }
@@ -116,17 +117,7 @@ final class JobSubject extends Subject<RemoteWorkQueue<String>> {
     }
 
     @Override
-    boolean hasTimedCalls() {
-        return true;
-    }
-
-    @Override
-    boolean recreates() {
-        return recreates;
-    }
-
-    @Override
     String options() {
-        return ", visibility " + visibility + ", two settings " + changesSettings + ", recreates " + recreates;
+        return ", visibility " + visibility + ", two settings " + changesSettings;
     }
 }

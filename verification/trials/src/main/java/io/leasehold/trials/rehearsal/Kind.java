@@ -15,12 +15,12 @@ enum Kind {
     }
 
     Subject<?> create(Subject.Setting setting) {
-        return switch (this) {
+        return setting.name().startsWith(Plan.RECORDED) ? new HistorySubject(setting, this, false) : switch (this) {
             case MAP -> setting.random().nextInt(3) == 0 ? new ExpirySubject(setting) : new MapSubject(setting, this);
             case CACHE, SORTED_MAP -> new MapSubject(setting, this);
             case QUEUE -> setting.random().nextInt(5) == 0 ? new IdleQueueSubject(setting) : new QueueSubject(setting);
             case WORK_QUEUE -> new JobSubject(setting);
-            case COUNTER -> new CounterSubject(setting);
+            case COUNTER -> new HistorySubject(setting, this, setting.random().nextInt(3) == 0);
             case LOCK -> new LockSubject(setting);
             case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new CellSubject(setting, this);
         };

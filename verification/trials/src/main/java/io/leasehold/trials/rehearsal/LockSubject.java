@@ -12,7 +12,7 @@ final class LockSubject extends Subject<AutoCloseable> {
     private final AtomicLong highestToken = new AtomicLong();
 
     LockSubject(Setting setting) {
-        super(setting);
+        super(setting, true);
     }
 
     @Override

@@ -21,7 +21,6 @@ final class MapSubject extends Subject<MapUse<?>> {
     final Kind kind;
     final boolean hasEvents;
     final boolean isEvolving;
-    private final boolean recreates;
     private final int partitions;
     /// For each user, its access path and its near cache.
     private final List<Integer> ways;
@@ -29,12 +28,11 @@ final class MapSubject extends Subject<MapUse<?>> {
     private final boolean isSmall;
 
     MapSubject(Setting setting, Kind kind) {
-        super(setting);
+        super(setting, kind == Kind.CACHE || setting.drawRecreates());
         this.kind = kind;
         RandomGenerator random = setting.random();
         hasEvents = kind == Kind.CACHE || (kind == Kind.MAP && random.nextBoolean());
         isEvolving = random.nextInt(5) == 0;
-        recreates = setting.drawRecreates();
         partitions = setting.mayHavePartitions() ? random.nextInt(5) : 0;
         ways = random.ints(Plan.USERS, 0, 5).boxed().toList();
         changesSettings = random.nextInt(4) == 0;
@@ -82,13 +80,8 @@ final class MapSubject extends Subject<MapUse<?>> {
     }
 
     @Override
-    boolean recreates() {
-        return recreates || kind == Kind.CACHE;
-    }
-
-    @Override
     String options() {
-        return ", events " + hasEvents + ", records " + isEvolving + ", recreates " + recreates + ", partitions " + partitions + ", ways "
+        return ", events " + hasEvents + ", records " + isEvolving + ", partitions " + partitions + ", ways "
                 + ways + (kind == Kind.CACHE ? ", small " + isSmall + ", two settings " + changesSettings : "");
     }
 }

@@ -31,6 +31,7 @@ final class MapUse<V> implements AutoCloseable {
     private static final int LASTING_KEYS = MapSubject.KEYS - 2;
 
     private final MapSubject subject;
+    private final Values values;
     private final Subject.User user;
     private final Releases<V> release;
     private final long lagNanos;
@@ -50,6 +51,7 @@ final class MapUse<V> implements AutoCloseable {
         this.map = map;
         this.cache = cache;
         this.closer = closer;
+        values = subject.values;
         lagNanos = lag.toNanos();
         random = user.random();
     }
@@ -73,11 +75,11 @@ final class MapUse<V> implements AutoCloseable {
     }
 
     private long versionOf(int key, @Nullable V value) {
-        return subject.versionOf(key, value == null ? null : release.textOf(value));
+        return values.versionOf(key, value == null ? null : release.textOf(value));
     }
 
     private V value(int key, long version, @Nullable V previous) {
-        return release.of(subject.text(key, version, random), previous);
+        return release.of(values.text(key, version, random), previous);
     }
 
     private void check(int key, @Nullable V value, long begin, @Nullable Change own) {
@@ -105,7 +107,7 @@ final class MapUse<V> implements AutoCloseable {
     }
 
     private void change(int key) {
-        long version = Subject.nextVersion();
+        long version = Values.nextVersion();
         V fresh = value(key, version, null);
         switch (random.nextInt(14)) {
             case 0, 1 -> swap(key, version, () -> map.put(key, fresh), _ -> true);
@@ -158,9 +160,9 @@ final class MapUse<V> implements AutoCloseable {
                     .run(user.chance(2) ? map::clear : map.values()::clear);
             case 1 -> subject.register.write(user.number(), versions(some, () -> 0)).run(() -> map.keySet().removeIf(some::contains));
             case 2, 3 -> {
-                Map<Integer, Long> all = versions(some, Subject::nextVersion);
-                Map<Integer, V> values = Map.copyOf(Maps.transformEntries(all, (one, version) -> value(one, version, null)));
-                subject.register.write(user.number(), all).run(() -> map.putAll(values));
+                Map<Integer, Long> all = versions(some, Values::nextVersion);
+                Map<Integer, V> entries = Map.copyOf(Maps.transformEntries(all, (one, version) -> value(one, version, null)));
+                subject.register.write(user.number(), all).run(() -> map.putAll(entries));
             }
             default -> scan();
         }
@@ -184,7 +186,7 @@ final class MapUse<V> implements AutoCloseable {
             Object _ = hashed.listen(this::hear, heard::clear);
             isListening = true;
         }
-        long version = Subject.nextVersion();
+        long version = Values.nextVersion();
         long begin = Span.now();
         switch (random.nextInt(10)) {
             case 0 -> read(key, () -> hashed.async().get(key).join());
@@ -194,13 +196,13 @@ final class MapUse<V> implements AutoCloseable {
             case 4 -> subject.register.write(user.number(), versions(keysFrom(key), () -> 0)).run(() -> hashed.removeAll(keysFrom(key)));
             case 5 -> {
                 if (subject.hasEvents && subject.replicas == 0 && user.chance(20)) {
-                    Subject.expectRefusal(() -> hashed.put(key, release.of(subject.text(key, version, Subject.TOO_LONG), null)));
+                    Subject.expectRefusal(() -> hashed.put(key, release.of(values.text(key, version, Subject.TOO_LONG), null)));
                 }
             }
             case 6 -> {
-                Map<Integer, Long> all = versions(keysFrom(key), Subject::nextVersion);
+                Map<Integer, Long> all = versions(keysFrom(key), Values::nextVersion);
                 subject.register.write(user.number(), all).run(() -> hashed.computeAll(all.keySet(),
-                        (one, previous) -> release.of(subject.text(one, Objects.requireNonNull(all.get(one)), 10), previous)));
+                        (one, previous) -> release.of(values.text(one, Objects.requireNonNull(all.get(one)), 10), previous)));
             }
             case 7 -> inBatch(hashed.batch(), key, (key + 1) % MapSubject.KEYS, version);
             default -> {
@@ -240,13 +242,13 @@ final class MapUse<V> implements AutoCloseable {
         V value = read(key, () -> {
             try {
                 return from.get(key, _ -> {
-                    long version = Subject.nextVersion();
+                    long version = Values.nextVersion();
                     subject.register.load(user.number(), key, version);
                     LockSupport.parkNanos(pauseNanos);
                     if (fails) {
                         throw new Subject.CallbackFailure();
                     }
-                    return isTooLong ? release.of(subject.text(key, version, Subject.TOO_LONG), null) : value(key, version, null);
+                    return isTooLong ? release.of(values.text(key, version, Subject.TOO_LONG), null) : value(key, version, null);
                 });
             } catch (LeaseException e) {
                 if (subject.excuses.covers(Harm.REFUSAL, begin)) {

@@ -33,7 +33,7 @@ record Neighbours(Site site, Journal journal) {
     private static final int CLIENTS_MAX = 120;
 
     private static String freshName() {
-        return PREFIX + "-" + Subject.nextVersion();
+        return PREFIX + "-" + Values.nextVersion();
     }
 
     private int drawReplicas(RandomGenerator random) {

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,6 +25,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Carries out the actions of a scene on a [Site], and tells the models what those destroy. Thread-safe.
 final class Operator implements Environment {
@@ -41,6 +43,7 @@ final class Operator implements Environment {
     private final Repairs repairs;
     private final Neighbours neighbours;
     private final AtomicInteger files = new AtomicInteger();
+    private @Nullable ClientKill clientKill;
 
     Operator(Plan plan, Site site, Application application, Upheavals upheavals, Journal journal) {
         this.plan = plan;
@@ -71,12 +74,29 @@ final class Operator implements Environment {
     }
 
     @Override
+    public void prepare() throws IOException {
+        List<HistorySubject> recorded =
+                subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(HistorySubject.class::cast).toList();
+        if (!recorded.isEmpty() && plan.scenes().stream().flatMap(List::stream).anyMatch(step -> step.action() == Action.KILL_CLIENT)) {
+            journal.note("the doomed client starts");
+            clientKill = new ClientKill(site, repairs.observer, recorded, plan.seed());
+            clientKill.awaitWork();
+        }
+    }
+
+    @Override
     public void recover(List<Plan.Step> scene) throws IOException {
         repairs.mend();
         if (scene.stream().anyMatch(step -> Neighbours.ACTIONS.contains(step.action()))) {
             repairs.destroy(found -> found.name().startsWith(Neighbours.PREFIX));
         }
         journal.note("the cluster is whole");
+        if (clientKill != null) {
+            clientKill.check();
+            clientKill = null;
+            repairs.destroy(found -> found.name().equals(ClientKill.JOBS));
+            journal.note("the killed client holds nothing");
+        }
     }
 
     @Override
@@ -88,11 +108,12 @@ final class Operator implements Environment {
 
     @Override
     public void close() {
+        Optional.ofNullable(clientKill).ifPresent(ClientKill::close);
         site.close();
     }
 
     @Override
-    public void carryOut(Plan.Step step) throws IOException {
+    public void carryOut(Plan.Step step) throws IOException, InterruptedException {
         RandomGenerator random = new SplittableRandom(step.seed());
         TestNode node = Plan.pick(site.nodes, random);
         Subject<?> subject = Plan.pick(subjects, random);
@@ -137,6 +158,7 @@ final class Operator implements Environment {
             case FULL_NODE, FULL_CACHE -> neighbours.fill(step.action() == Action.FULL_CACHE, random, time);
             case BURST -> neighbours.burst(random, time);
             case CROWD -> neighbours.crowd(random, time);
+            case KILL_CLIENT -> journal.note(clientKill == null ? "the plan has no structure for a client" : clientKill.kill());
             case ONE_WAY_CUT, BAD_DISK, POWER_LOSS -> throw new IllegalArgumentException(step + " needs the torture's nodes");
         }
     }
@@ -269,11 +291,11 @@ final class Operator implements Environment {
             List<Subject<?>> twins = application.makeSubjects();
             new Repairs(theirs, new Upheavals(twins), journal).mend();
             Subject.User owner = new Subject.User(0, theirs.connect(Credentials.APPLICATION), false, new SplittableRandom(0));
-            twins.forEach(twin -> twin.checkAll(owner));
+            twins.forEach(twin -> new Worker<>(twin, owner).checkAll());
             node.heal();
             pass(time.plusSeconds(1));
             node.cut();
-            twins.forEach(twin -> twin.checkAll(owner));
+            twins.forEach(twin -> new Worker<>(twin, owner).checkAll());
         }
     }
 

@@ -20,21 +20,8 @@ final class Parcels {
     /// How many elements callers may have taken without learning which.
     private long unseen;
 
-    private static final class Parcel {
-        final Change addition;
-        final Duration delay;
-        /// Its acknowledgements and removals.
-        final List<Change> endings = new ArrayList<>();
-
-        Parcel(Change addition, Duration delay) {
-            this.addition = addition;
-            this.delay = delay;
-        }
-
-        @Override
-        public String toString() {
-            return "added by " + addition + " with the delay " + delay + ", ended by " + endings;
-        }
+    /// @param endings its acknowledgements and removals
+    private record Parcel(Change addition, Duration delay, List<Change> endings) {
     }
 
     Parcels(List<Upheaval> upheavals) {
@@ -43,7 +30,7 @@ final class Parcels {
 
     synchronized Change add(int user, Collection<Long> ids, Duration delay) {
         Change change = new Change(user);
-        ids.forEach(id -> parcels.put(id, new Parcel(change, delay)));
+        ids.forEach(id -> parcels.put(id, new Parcel(change, delay, new ArrayList<>())));
         return change;
     }
 

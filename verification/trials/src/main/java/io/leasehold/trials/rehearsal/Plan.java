@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 record Plan(long seed, Deployment deployment, List<Structure> structures, List<List<Step>> scenes) {
     /// Of each structure. The odd ones are of the new release, and have the second client.
     static final int USERS = 4;
+    /// Begins the names of the structures that are there for their histories.
+    static final String RECORDED = "recorded-";
 
     /// @param hasProcesses whether the nodes run in JVMs of their own, with a small Java heap and few file descriptors
     /// @param isSecured whether they have TLS, tokens, a policy and quotas
@@ -66,7 +68,19 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
                 .toList();
         List<Action> actions = Stream.generate(() -> pick(suitable, random)).limit(random.nextInt(1, 6)).toList();
         List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, random)).limit(random.nextInt(2, 6)).toList();
-        return new Plan(seed, deployment, structures, scenes);
+        Plan plan = new Plan(seed, deployment, structures, scenes);
+        // The torture's nodes come with histories of their own.
+        return !deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan;
+    }
+
+    /// Adds a map, a queue and a counter with histories, and kills a client of theirs amid the first scene.
+    private Plan withClientKill(RandomGenerator random) {
+        int replicas = drawStructure(Kind.MAP, 0, deployment, random).replicas;
+        Stream<Structure> recorded = Stream.of(Kind.MAP, Kind.QUEUE, Kind.COUNTER)
+                .map(kind -> new Structure(kind, RECORDED + kind, replicas, random.nextLong()));
+        List<Step> first = Stream.concat(scenes.getFirst().stream(), Stream.of(new Step(Action.KILL_CLIENT, random.nextLong()))).toList();
+        return new Plan(seed, deployment, Stream.concat(structures.stream(), recorded).toList(),
+                Stream.concat(Stream.of(first), scenes.stream().skip(1)).toList());
     }
 
     private static Structure drawStructure(Kind kind, int number, Deployment deployment, RandomGenerator random) {

@@ -26,16 +26,14 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
 
     private final Parcels parcels = new Parcels(upheavals);
     private final boolean isAcknowledged;
-    private final boolean recreates;
     private final boolean changesSettings;
     private final int capacity;
     private final List<Integer> paths;
 
     QueueSubject(Setting setting) {
-        super(setting);
+        super(setting, setting.drawRecreates());
         RandomGenerator random = setting.random();
         isAcknowledged = random.nextBoolean();
-        recreates = setting.drawRecreates();
         changesSettings = random.nextInt(4) == 0;
         capacity = random.nextBoolean() ? 20 : 100_000;
         paths = random.ints(Plan.USERS, 0, 2).boxed().toList();
@@ -53,12 +51,12 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
 
     @Override
     void use(RemoteQueue<String> queue, User user) throws InterruptedException {
-        long id = nextVersion();
+        long id = Values.nextVersion();
         switch (user.random().nextInt(16)) {
             case 0, 1, 2, 3 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
-                    .run(() -> queue.offer(text(0, id, user.random())), isAdded -> isAdded);
+                    .run(() -> queue.offer(values.text(0, id, user.random())), isAdded -> isAdded);
             case 4 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
-                    .run(() -> queue.async().offer(text(0, id, user.random())).join(), isAdded -> isAdded);
+                    .run(() -> queue.async().offer(values.text(0, id, user.random())).join(), isAdded -> isAdded);
             case 5 -> take(user, BATCH, () -> {
                 List<String> taken = new ArrayList<>();
                 queue.drainTo(taken, BATCH);
@@ -67,18 +65,18 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
             case 6 -> take(user, 1, () -> Stream.ofNullable(queue.poll()).toList());
             case 12 -> offerPatiently(queue, user, id);
             case 13 -> {
-                List<Long> ids = List.of(id, nextVersion());
+                List<Long> ids = List.of(id, Values.nextVersion());
                 // A small queue might fill up midway.
                 if (capacity > BATCH * BATCH && !isCapped) {
                     parcels.add(user.number(), ids, Duration.ZERO)
-                            .run(() -> queue.addAll(Lists.transform(ids, one -> text(0, one, 10))));
+                            .run(() -> queue.addAll(Lists.transform(ids, one -> values.text(0, one, 10))));
                 }
             }
             case 14 -> take(user, 1, () -> Stream.ofNullable(interruptibly(() -> queue.poll(50, TimeUnit.MILLISECONDS))).toList());
             case 15 -> take(user, BATCH, () -> drainInPieces(queue));
             case 7 -> {
                 long begin = Span.now();
-                Optional.ofNullable(queue.peek()).ifPresent(text -> parcels.see(versionOf(0, text), begin));
+                Optional.ofNullable(queue.peek()).ifPresent(text -> parcels.see(values.versionOf(0, text), begin));
             }
             default -> {
                 if (isAcknowledged) {
@@ -112,16 +110,16 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
 
     private void offerPatiently(RemoteQueue<String> queue, User user, long id) {
         boolean _ = parcels.add(user.number(), List.of(id), Duration.ZERO).run(
-                () -> Boolean.TRUE.equals(interruptibly(() -> queue.offer(text(0, id, user.random()), 50, TimeUnit.MILLISECONDS))),
+                () -> Boolean.TRUE.equals(interruptibly(() -> queue.offer(values.text(0, id, user.random()), 50, TimeUnit.MILLISECONDS))),
                 isAdded -> isAdded);
     }
 
-    private interface Blocking<T> {
+    interface Blocking<T> {
         @Nullable T call() throws InterruptedException;
     }
 
     /// A call that throws [InterruptedException] has had no effect.
-    private static <T> @Nullable T interruptibly(Blocking<T> blocking) {
+    static <T> @Nullable T interruptibly(Blocking<T> blocking) {
         try {
             return blocking.call();
         } catch (InterruptedException _) {
@@ -133,9 +131,9 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
         Change change = new Change(user.number());
         try {
             for (String text : change.run(call, _ -> true)) {
-                parcels.deliver(versionOf(0, text), change.span.begin);
+                parcels.deliver(values.versionOf(0, text), change.span.begin);
                 // An acknowledgement that comes after the visibility timeout leaves the element in the queue.
-                parcels.end(versionOf(0, text), isAcknowledged ? new Change(user.number()) : change);
+                parcels.end(values.versionOf(0, text), isAcknowledged ? new Change(user.number()) : change);
             }
         } catch (RuntimeException e) {
             parcels.noteUnseen(change.mayHaveHappened() ? most : 0);
@@ -147,7 +145,7 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
         long begin = Span.now();
         Delivery<String> delivery = queue.receive(Duration.ofMillis(user.random().nextInt(20)));
         if (delivery != null) {
-            long id = versionOf(0, delivery.value());
+            long id = values.versionOf(0, delivery.value());
             parcels.deliver(id, begin);
             // A slow consumer still holds its element when the operator acts.
             LockSupport.parkNanos(user.chance(30) ? user.random().nextLong(1_000_000_000) : 0);
@@ -162,22 +160,12 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
     @Override
     void checkAll(RemoteQueue<String> queue, User user) {
         long begin = Span.now();
-        parcels.checkRest(queue.scan().map(text -> versionOf(0, text)).toList(), begin);
-    }
-
-    @Override
-    boolean hasTimedCalls() {
-        return true;
-    }
-
-    @Override
-    boolean recreates() {
-        return recreates;
+        parcels.checkRest(queue.scan().map(text -> values.versionOf(0, text)).toList(), begin);
     }
 
     @Override
     String options() {
-        return ", acknowledged " + isAcknowledged + ", capacity " + capacity + ", two settings " + changesSettings + ", recreates "
-                + recreates + ", paths " + paths;
+        return ", acknowledged " + isAcknowledged + ", capacity " + capacity + ", two settings " + changesSettings
+                + ", paths " + paths;
     }
 }

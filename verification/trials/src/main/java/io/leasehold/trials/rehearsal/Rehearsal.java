@@ -1,6 +1,8 @@
 package io.leasehold.trials.rehearsal;
 
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
 import io.leasehold.trials.driver.Harness;
 import io.leasehold.trials.driver.Journal;
 import io.leasehold.trials.driver.TrialDriver;
@@ -50,6 +52,7 @@ final class Rehearsal implements Harness<Plan.Step> {
         clients = List.of(environment.connect(0), environment.connect(1));
         application.start(clients);
         application.awaitProgress();
+        environment.prepare();
     }
 
     @Override
@@ -69,6 +72,11 @@ final class Rehearsal implements Harness<Plan.Step> {
 
     @Override
     public void end() throws IOException, InterruptedException {
+        // Scenes follow each other within the grace period, so a failure that outlasts its fault may show only now.
+        if (plan.seed() % 8 < 4) {
+            Await.until(TestCluster.LONG, "all excuses have lapsed", application.excuses::haveLapsed);
+            application.awaitProgress();
+        }
         application.checkAll(environment.connectAsOperator());
         coverage.noteOperations(application.operations());
         clients.forEach(Leasehold::close);

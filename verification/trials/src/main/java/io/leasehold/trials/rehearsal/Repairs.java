@@ -1,7 +1,6 @@
 package io.leasehold.trials.rehearsal;
 
 import com.google.common.collect.Sets;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUsage;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
@@ -9,15 +8,13 @@ import io.leasehold.rig.TestNode;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.StructureInfo;
-import io.leasehold.testkit.Await;
 import io.leasehold.trials.driver.Journal;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// Makes a cluster whole again, as the manual says. For one thread, but any may add to [#gone].
 final class Repairs {
@@ -94,40 +91,18 @@ final class Repairs {
 
     /// Destroys all structures, and waits until the nodes have their memory back.
     void destroyAll() {
+        Supplier<List<NodeUsage>> usage = () -> observer.session().successor(TestCluster.LONG).usage();
         // A client that has yet to reconnect to a node would give up the name, and leave that node its memory.
-        Await.until(TestCluster.LONG, "the operator's client reaches all nodes", this::reachesAll);
+        Replicas.poll(usage, _ -> true, "the operator's client reaches all nodes", nodes -> nodes.size() >= site.nodes.size());
         destroy(found -> found.kind() != StructureInfo.Kind.LOCK);
-        AtomicReference<List<NodeUsage>> last = new AtomicReference<>(List.of());
-        if (!Await.holdsWithin(TestCluster.LONG, () -> {
-            Site.pass(Duration.ofMillis(200));
-            List<NodeUsage> usage = observer.session().successor(TestCluster.LONG).usage();
-            last.set(usage);
-            return usage.stream().allMatch(node -> node.memoryBytes() - node.freeBytes() < USED_BYTES_MAX);
-        })) {
-            throw new AssertionError("memory stays in use after all is destroyed: " + last);
-        }
-    }
-
-    private boolean reachesAll() {
-        try {
-            return observer.session().successor(TestCluster.LONG).usage().size() >= site.nodes.size();
-        } catch (LeaseException _) {
-            return false;
-        }
+        Replicas.poll(usage, _ -> false, "the memory of the destroyed structures is free",
+                nodes -> nodes.stream().allMatch(node -> node.memoryBytes() - node.freeBytes() < USED_BYTES_MAX));
     }
 
     void destroy(Predicate<StructureInfo> isUnwanted) {
-        Await.until(TestCluster.LONG, "the structures are destroyed", () -> tryDestroy(isUnwanted));
-    }
-
-    private boolean tryDestroy(Predicate<StructureInfo> isUnwanted) {
-        try {
-            observer.list().stream().filter(isUnwanted).forEach(observer::destroy);
+        Replicas.poll(observer::list, _ -> true, "the structures are destroyed", all -> {
+            all.stream().filter(isUnwanted).forEach(observer::destroy);
             return true;
-        } catch (LeaseException e) {
-            journal.note("a structure stays for now: " + e);
-            Site.pass(Duration.ofSeconds(1));
-            return false;
-        }
+        });
     }
 }

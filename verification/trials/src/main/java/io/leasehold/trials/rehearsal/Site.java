@@ -80,8 +80,8 @@ final class Site implements AutoCloseable {
     }
 
     Leasehold connect(String principal, List<String> some) {
-        return cluster.client(String.join(",", some), builder -> credentials.map(files -> builder.tls(files.ofClient(principal)))
-                .orElseGet(() -> builder.principal(principal)).lazy());
+        return cluster.client(String.join(",", some),
+                builder -> Credentials.identify(builder, principal, credentials.map(Credentials::authority).orElse(null)).lazy());
     }
 
     /// Starts the nodes that are down, and returns whether there were any.

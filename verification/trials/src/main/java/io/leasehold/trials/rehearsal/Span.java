@@ -6,10 +6,21 @@ import java.util.Locale;
 /// Thread-safe.
 final class Span {
     static final long NEVER = Long.MAX_VALUE;
-    private static final long ORIGIN = System.nanoTime();
+    private static final long ORIGIN = Long.getLong("rehearsal.origin", System.nanoTime());
+    /// Gives a child process the same clock.
+    static final String JVM_OPTION = "-Drehearsal.origin=" + ORIGIN;
 
-    final long begin = now();
-    private volatile long end = NEVER;
+    final long begin;
+    private volatile long end;
+
+    Span() {
+        this(now(), NEVER);
+    }
+
+    Span(long begin, long end) {
+        this.begin = begin;
+        this.end = end;
+    }
 
     static long now() {
         return System.nanoTime() - ORIGIN;

@@ -2,12 +2,13 @@ package io.leasehold.trials.replicated;
 
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteAtomicLong;
-import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Operation.Kind;
 import io.leasehold.testkit.history.Specification;
+import io.leasehold.trials.driver.CallHistory;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /// Increments of one counter. Its clients outwait every fault, so the counter must equal the number of acknowledgements exactly.
@@ -16,7 +17,7 @@ final class CounterWorkload implements Workload {
 
     private final List<RemoteAtomicLong> counters;
     private final Report report;
-    private History history = new History();
+    private CallHistory history = new CallHistory(System::nanoTime, _ -> { });
 
     CounterWorkload(TestCluster nodes, Report report) {
         this.report = report;
@@ -25,16 +26,12 @@ final class CounterWorkload implements Workload {
     }
 
     @Override
-    public List<Step> begin(int round) {
-        history = new History();
+    public List<BooleanSupplier> begin(int round) {
+        history = new CallHistory(System::nanoTime, _ -> { });
         long before = report.increments;
-        return counters.stream().<Step>map(counter -> {
-            History.Log log = history.log(counters.indexOf(counter));
-            return () -> {
-                long invokedNanos = log.now();
-                log.returned(Kind.FETCH_AND_ADD, NAME, 1, Operation.NONE, counter.getAndIncrement() - before, invokedNanos);
-                return true;
-            };
+        return counters.stream().<BooleanSupplier>map(counter -> () -> {
+            history.call(counters.indexOf(counter), Kind.FETCH_AND_ADD, NAME, _ -> counter.getAndIncrement() - before);
+            return true;
         }).toList();
     }
 

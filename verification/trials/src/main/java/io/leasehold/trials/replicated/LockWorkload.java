@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /// Clients that take turns at one lock, and write to a [FencedResource] while they hold it. Each lists the members in another order.
@@ -31,8 +32,8 @@ final class LockWorkload implements Workload {
     }
 
     @Override
-    public List<Step> begin(int round) {
-        return locks.stream().<Step>map(lock -> () -> holdOnce(lock)).toList();
+    public List<BooleanSupplier> begin(int round) {
+        return locks.stream().<BooleanSupplier>map(lock -> () -> holdOnce(lock)).toList();
     }
 
     private boolean holdOnce(RemoteLock lock) {

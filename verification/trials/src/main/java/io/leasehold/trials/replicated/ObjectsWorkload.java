@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
@@ -47,7 +48,7 @@ final class ObjectsWorkload implements Workload {
     }
 
     @Override
-    public List<Step> begin(int round) {
+    public List<BooleanSupplier> begin(int round) {
         return List.of(this::step);
     }
 

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /// One client adds numbered elements to a queue, and another must get each of them once, in order and intact. The elements are large, so
 /// that the log outgrows a snapshot every few rounds.
@@ -39,7 +40,7 @@ final class QueueWorkload implements Workload {
     }
 
     @Override
-    public List<Step> begin(int round) {
+    public List<BooleanSupplier> begin(int round) {
         return List.of(this::add, () -> added.get() - taken > BACKLOG && take());
     }
 

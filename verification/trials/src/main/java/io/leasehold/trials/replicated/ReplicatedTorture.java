@@ -4,12 +4,14 @@ import com.google.common.base.Preconditions;
 import io.leasehold.rig.Directories;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.trials.driver.Clients;
 import io.leasehold.trials.driver.Harness;
 import io.leasehold.trials.driver.Journal;
 import io.leasehold.trials.driver.TrialDriver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.stream.Stream;
 
 /// Strikes a durable cluster once in each round while clients work, and checks after each what they were told. The first failure ends it.
 public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
+    private static final Duration PACE = Duration.ofMillis(20);
     private static final int OPERATIONS_BEFORE_MAX = 6;
     private static final int ROUNDS_WORTH_A_CACHE = 15;
     // The JDK forgets the level of a logger that nobody refers to.
@@ -39,7 +42,7 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     /// The strikes to come. Each kind occurs once, and then the quick ones twice more.
     private final List<Strike> deck = new ArrayList<>();
     private List<Workload> workloads = List.of();
-    private Clients clients = new Clients(List.of());
+    private Clients clients = new Clients(List.of(), PACE, TestCluster.LONG);
     private String stage = "";
 
     /// What to do.
@@ -114,7 +117,7 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     public void carryOut(Strike strike) throws IOException, InterruptedException {
         int round = report.rounds + 1;
         stage = "round " + round + " of " + plan.rounds() + ": " + strike;
-        clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList());
+        clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList(), PACE, TestCluster.LONG);
         clients.awaitProgress(random.nextInt(1, OPERATIONS_BEFORE_MAX));
         if (round == 1 && plan.rounds() >= ROUNDS_WORTH_A_CACHE) {
             new AotCache(root, classPath).speedUp(nodes);

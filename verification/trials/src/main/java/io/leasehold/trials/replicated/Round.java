@@ -2,6 +2,7 @@ package io.leasehold.trials.replicated;
 
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
+import io.leasehold.trials.driver.Clients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,18 +1,12 @@
 package io.leasehold.trials.replicated;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /// What clients do to one structure during a round, and the check of it afterwards.
 interface Workload {
-    /// One client's next operation. Its thread repeats it until the round ends.
-    @FunctionalInterface
-    interface Step {
-        /// Returns whether the operation was acknowledged.
-        boolean take();
-    }
-
-    /// The clients of a new round.
-    List<Step> begin(int round);
+    /// The clients of a new round. Each makes one operation, and returns whether that was acknowledged.
+    List<BooleanSupplier> begin(int round);
 
     /// Checks the round, after its clients have stopped.
     ///

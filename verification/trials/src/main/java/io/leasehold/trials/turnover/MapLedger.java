@@ -33,7 +33,7 @@ final class MapLedger {
         Lists.partition(keys, LOAD_BATCH).forEach(this::putAll);
     }
 
-    void step() {
+    boolean step() {
         int index = random.nextInt(keys.size());
         int key = keys.get(index);
         switch (random.nextInt(8)) {
@@ -50,6 +50,7 @@ final class MapLedger {
                 compare(key, map.put(key, value), acknowledged.put(key, value));
             }
         }
+        return true;
     }
 
     private void putAll(List<Integer> batch) {

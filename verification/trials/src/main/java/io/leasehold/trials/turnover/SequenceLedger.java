@@ -23,12 +23,13 @@ final class SequenceLedger {
         queue = client.queue("queue", Codec.LONG).replicas(replicas).open();
     }
 
-    void step() {
+    boolean step() {
         compare("the counter", counter.incrementAndGet(), ++drawn);
         queue.add(drawn);
         if (drawn > BACKLOG) {
             compare("the queue", queue.poll(), ++taken);
         }
+        return true;
     }
 
     void verifyThrough(Leasehold client) {

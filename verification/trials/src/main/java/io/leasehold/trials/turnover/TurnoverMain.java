@@ -9,12 +9,15 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.trials.driver.Clients;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /// Keeps a cluster under load while `test-cluster/turnover.sh` replaces its nodes. No node fails, so no operation may.
@@ -25,6 +28,7 @@ import java.util.regex.Pattern;
 public final class TurnoverMain {
     private static final String VERIFY = "verify ";
     private static final int THREADS = 4;
+    private static final int PROGRESS_STEPS = 30;
     private static final int KEYS_PER_THREAD = 10_000;
     private static final int IDLE_KEYS = 2_000;
     private static final int REPLICAS = 3;
@@ -40,7 +44,7 @@ public final class TurnoverMain {
     private final List<MapLedger> busyLedgers = new ArrayList<>();
     private final List<MapLedger> idleLedgers;
     private final Optional<SequenceLedger> sequence;
-    private final List<Pacer> pacers = new ArrayList<>();
+    private final Clients clients;
 
     private TurnoverMain(Leasehold client, boolean isDurable, SplittableRandom random) {
         this.isDurable = isDurable;
@@ -51,8 +55,10 @@ public final class TurnoverMain {
             busyLedgers.add(new MapLedger(busy, i * KEYS_PER_THREAD, KEYS_PER_THREAD, random.split()));
         }
         sequence = isDurable ? Optional.of(new SequenceLedger(client, REPLICAS)) : Optional.empty();
-        busyLedgers.forEach(ledger -> pacers.add(new Pacer(ledger::step)));
-        sequence.ifPresent(ledger -> pacers.add(new Pacer(ledger::step)));
+        List<BooleanSupplier> steps = new ArrayList<>();
+        busyLedgers.forEach(ledger -> steps.add(ledger::step));
+        sequence.ifPresent(ledger -> steps.add(ledger::step));
+        clients = new Clients(steps, Duration.ofMillis(2), Duration.ofMinutes(2));
     }
 
     /// Ends with an exception unless the trial holds.
@@ -60,7 +66,7 @@ public final class TurnoverMain {
         try (Leasehold client = Leasehold.connect(arguments[0])) {
             TurnoverMain trial = new TurnoverMain(client, List.of(arguments).contains("--durable"), new SplittableRandom());
             for (String line = IO.readln(); line != null; line = IO.readln()) {
-                IO.println(line.startsWith(VERIFY) ? trial.verify(line.substring(VERIFY.length())) : Pacer.awaitProgress(trial.pacers));
+                IO.println(line.startsWith(VERIFY) ? trial.verify(line.substring(VERIFY.length())) : trial.awaitProgress());
             }
         }
     }
@@ -70,8 +76,13 @@ public final class TurnoverMain {
         return (isDurable ? builder.replicas(REPLICAS).partitions(PARTITIONS) : builder).open();
     }
 
+    private String awaitProgress() {
+        clients.awaitProgress(PROGRESS_STEPS);
+        return clients.takeSummary();
+    }
+
     private String verify(String addresses) {
-        pacers.forEach(Pacer::stop);
+        clients.finish();
         MapLedger.verifyAll(busy, busyLedgers);
         MapLedger.verifyAll(idle, idleLedgers);
         try (Leasehold newcomer = Leasehold.connect(addresses)) {

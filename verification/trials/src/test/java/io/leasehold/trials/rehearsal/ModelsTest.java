@@ -4,18 +4,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseExpiredException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.history.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// The models accept what the manual allows, and nothing else.
 final class ModelsTest {
+    private static final RuntimeException UNAVAILABLE = NodeUnavailableException.of("silent", null);
+    private static final RuntimeException GONE = NoSuchNameException.of("gone", null);
+    private static final List<RuntimeException> FAILURES = List.of(UNAVAILABLE, GONE, CapacityException.of("full"),
+            OutcomeUnknownException.of("lost", null), LeaseExpiredException.of("over", null), AccessDeniedException.of("denied", null));
+
+    private final Excuses excuses = new Excuses();
     private final List<Upheaval> upheavals = new ArrayList<>();
     private final Register register = new Register(upheavals);
     private final Parcels parcels = new Parcels(upheavals);
@@ -43,6 +60,15 @@ final class ModelsTest {
     private Upheaval shake(Span source) {
         upheavals.add(new Upheaval("a test", source));
         return upheavals.getLast();
+    }
+
+    private Subject.Setting setting(int replicas, Duration timeout) {
+        return new Subject.Setting("c", false, false, replicas, timeout, excuses, new SplittableRandom(0));
+    }
+
+    private List<RuntimeException> excused(Subject<?> subject, long opened, long begin) {
+        return FAILURES.stream().filter(one -> catchThrowable(() -> excuses.judge(subject, one, opened, new Span(begin, begin))) == null)
+                .toList();
     }
 
     @Test
@@ -95,19 +121,72 @@ final class ModelsTest {
 
     @Test
     void aDestroyedStructureMayLackMembersForItsReplicas_onlyWhileOneIsTakenOut() {
-        Excuses excuses = new Excuses();
-        Subject<?> subject =
-                new CounterSubject(new Subject.Setting("c", false, false, 2, Subject.PATIENT, excuses, new SplittableRandom(0)));
+        Subject<?> subject = Kind.COUNTER.create(setting(2, Subject.PATIENT));
         RuntimeException refusal = new IllegalArgumentException("'c' needs 2 durable nodes, and the cluster has 1");
         subject.upheavals.add(shake(null));
         Action.DESTROY.harms().forEach(excuses::begin);
-        assertThatThrownBy(() -> subject.judge(refusal, Span.now())).hasMessageContaining("does not explain");
+        assertThatThrownBy(() -> excuses.judge(subject, refusal, 0, new Span())).hasMessageContaining("does not explain");
 
         Action.REMOVE_MEMBER.harms().forEach(excuses::begin);
-        assertThat(subject.judge(refusal, Span.now())).isFalse();
-        assertThatThrownBy(() -> subject.judge(new IllegalArgumentException("'c' has other codecs"), Span.now()))
+        assertThat(excuses.judge(subject, refusal, 0, new Span())).isFalse();
+        assertThatThrownBy(() -> excuses.judge(subject, new IllegalArgumentException("'c' has other codecs"), 0, new Span()))
                 .hasMessageContaining("does not explain");
         subject.upheavals.clear();
-        assertThatThrownBy(() -> subject.judge(refusal, Span.now())).hasMessageContaining("does not explain");
+        assertThatThrownBy(() -> excuses.judge(subject, refusal, 0, new Span())).hasMessageContaining("does not explain");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anExcuseLastsOnlyAsLongAsItsFault(Kind kind) {
+        Subject<?> subject = kind.create(setting(kind.needsReplicas() ? 3 : 0, Duration.ofSeconds(1)));
+        assertThat(excused(subject, 0, Span.now())).isEmpty();
+        EnumSet.allOf(Harm.class).forEach(excuses::begin);
+        subject.upheavals.add(shake(null));
+        assertThat(excused(subject, 0, Span.now())).isEqualTo(FAILURES);
+
+        excuses.endAll();
+        upheavals.getLast().end();
+        long later = Span.now() + Excuses.GRACE_NANOS;
+        assertThat(excused(subject, 0, later)).as("an old handle").isEqualTo(subject.recreates ? List.of() : List.of(GONE));
+        if (subject.replicas == 0) {
+            subject.upheavals.add(shake(null));
+            upheavals.getLast().complete();
+            later = Span.now() + Excuses.GRACE_NANOS;
+        }
+        assertThat(excused(subject, later, later)).as("a new handle, when no remains block the name").isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"QUEUE", "WORK_QUEUE"})
+    void oneAbsentNodeExcusesNoCallOfThreeReplicas(Kind kind) {
+        excuses.begin(Harm.ONE_NODE_AWAY);
+        assertThat(excused(kind.create(setting(3, Subject.PATIENT)), 0, Span.now())).isEmpty();
+        assertThat(excused(kind.create(setting(2, Subject.PATIENT)), 0, Span.now())).contains(UNAVAILABLE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MAP, PUT, not linearizable", "QUEUE, ENQUEUE, empty", "COUNTER, FETCH_AND_ADD, not linearizable"})
+    void aHistoryOutlastsADestroyAndCallsInDoubt_butNotOneLostWrite(Kind kind, Operation.Kind write, String finding) {
+        HistorySubject subject = new HistorySubject(setting(0, TestCluster.LONG), kind, false);
+        try (Leasehold client = Leasehold.embedded()) {
+            Subject.User user = new Subject.User(0, client, false, new SplittableRandom(0));
+            subject.history.call(0, write, "old", subject.open(user).calls());
+            subject.upheavals.add(shake(null));
+            assertThat(client.destroy(subject.name)).isTrue();
+            upheavals.getLast().complete();
+            HistorySubject.Target target = subject.open(user);
+            for (int i = 0; i < 100; i++) {
+                String key = "doubtful " + i;
+                assertThatThrownBy(() -> subject.history.call(0, write, key, call -> {
+                    throw OutcomeUnknownException.of("lost " + (user.chance(2) ? target.calls().applyAsLong(call) : 0), null);
+                })).isInstanceOf(OutcomeUnknownException.class);
+                subject.use(target, user);
+            }
+            subject.checkAll(target, user);
+
+            long result = kind == Kind.QUEUE ? 1 : subject.history.call(0, Operation.Kind.GET, "new", target.calls());
+            subject.history.call(0, write, "new", _ -> result);
+            assertThatThrownBy(() -> subject.checkAll(target, user)).hasMessageContaining(finding);
+        }
     }
 }

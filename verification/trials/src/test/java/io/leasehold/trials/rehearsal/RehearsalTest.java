@@ -17,17 +17,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 @Timeout(300)
 final class RehearsalTest {
     @ParameterizedTest
-    @ValueSource(longs = {1606, 639, 77})
-    void aRunFindsNothing(long seed, @TempDir Path root) throws IOException {
+    @CsvSource({"1606, true", "639, true", "77, false"})
+    void aRunFindsNothing(long seed, boolean killsClient, @TempDir Path root) throws IOException {
         Coverage coverage = new Coverage();
-        assertThat(Rehearsal.run(Plan.draw(seed), root, coverage, _ -> { }).orElse("")).isEmpty();
+        StringBuilder journal = new StringBuilder();
+        assertThat(Rehearsal.run(Plan.draw(seed), root, coverage, journal::append).orElse("")).isEmpty();
         assertThat(coverage.operations()).isGreaterThan(20);
+        assertThat(journal.indexOf("the killed client holds nothing") >= 0).as("%s", journal).isEqualTo(killsClient);
     }
 
     @Test

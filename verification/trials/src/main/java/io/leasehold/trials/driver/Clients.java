@@ -1,37 +1,44 @@
-package io.leasehold.trials.replicated;
+package io.leasehold.trials.driver;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// The threads that work during one round.
-final class Clients implements AutoCloseable {
-    /// Leaves processor time to the nodes, and keeps the histories short.
-    private static final Duration PACE = Duration.ofMillis(20);
-
+/// Threads that each repeat a step, until they are stopped or it fails. For one thread.
+public final class Clients implements AutoCloseable {
+    private final Duration pace;
+    private final Duration hang;
+    private final AtomicLong slowestNanos = new AtomicLong();
     private final AtomicLongArray acknowledged;
     private final List<Thread> threads;
     private volatile boolean isOver;
     private volatile @Nullable Throwable failure;
 
-    Clients(List<Workload.Step> steps) {
+    /// @param steps each returns whether its operation was acknowledged
+    /// @param pace the pause after a step, which leaves processor time to the nodes
+    public Clients(List<BooleanSupplier> steps, Duration pace, Duration hang) {
+        this.pace = pace;
+        this.hang = hang;
         acknowledged = new AtomicLongArray(steps.size());
         threads = IntStream.range(0, steps.size())
                 .mapToObj(client -> Thread.ofPlatform().daemon().name("client-" + client).start(() -> work(client, steps.get(client))))
                 .toList();
     }
 
-    private void work(int client, Workload.Step step) {
+    private void work(int client, BooleanSupplier step) {
         try {
             while (!isOver) {
-                acknowledged.addAndGet(client, step.take() ? 1 : 0);
-                LockSupport.parkNanos(PACE.toNanos());
+                long startNanos = System.nanoTime();
+                acknowledged.addAndGet(client, step.getAsBoolean() ? 1 : 0);
+                slowestNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::max);
+                LockSupport.parkNanos(pace.toNanos());
             }
         } catch (RuntimeException | AssertionError e) {
             failure = e;
@@ -39,21 +46,27 @@ final class Clients implements AutoCloseable {
     }
 
     /// Waits until each client has had so many further operations acknowledged.
-    void awaitProgress(int operations) {
+    public void awaitProgress(int operations) {
         long[] before = IntStream.range(0, threads.size()).mapToLong(acknowledged::get).toArray();
         for (int client = 0; client < before.length; client++) {
             int which = client;
-            Await.until(TestCluster.LONG, "client " + which + " goes on",
+            Await.until(hang, "client " + which + " goes on",
                     () -> failure != null || acknowledged.get(which) >= before[which] + operations);
         }
         requireNoFailure();
     }
 
+    /// Describes the steps since the last call.
+    public String takeSummary() {
+        return IntStream.range(0, threads.size()).mapToLong(client -> acknowledged.getAndSet(client, 0)).sum() + " steps, the slowest "
+                + slowestNanos.getAndSet(0) / 1_000_000 + " ms";
+    }
+
     /// Lets each client finish its operation.
-    void finish() {
+    public void finish() {
         close();
         for (Thread thread : threads) {
-            Uninterruptibles.joinUninterruptibly(thread, TestCluster.LONG.multipliedBy(2));
+            Uninterruptibles.joinUninterruptibly(thread, hang.multipliedBy(2));
             if (thread.isAlive()) {
                 throw new AssertionError(thread.getName() + " has outlasted its timeout at " + List.of(thread.getStackTrace()));
             }
