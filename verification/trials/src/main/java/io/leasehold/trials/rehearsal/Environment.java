@@ -2,7 +2,6 @@ package io.leasehold.trials.rehearsal;
 
 import io.leasehold.structures.Leasehold;
 import io.leasehold.trials.driver.Harness;
-import java.io.IOException;
 
 /// The nodes of a rehearsal, and whoever carries out its steps.
 interface Environment extends Harness<Plan.Step>, AutoCloseable {
@@ -15,7 +14,7 @@ interface Environment extends Harness<Plan.Step>, AutoCloseable {
     Leasehold connectAsOperator();
 
     /// Comes before the first scene, when the application is at work.
-    default void prepare() throws IOException {
+    default void prepare() {
     }
 
     @Override

@@ -14,7 +14,7 @@ final class IdleQueueSubject extends Subject<IdleQueueSubject.Waiter> {
     static final class Waiter implements AutoCloseable {
         private final RemoteQueue<Long> queue;
         private long begin = Span.now();
-        private CompletableFuture<Long> taking;
+        private CompletableFuture<?> taking;
 
         private Waiter(RemoteQueue<Long> queue) {
             this.queue = queue;
@@ -45,7 +45,7 @@ final class IdleQueueSubject extends Subject<IdleQueueSubject.Waiter> {
 
     @Override
     void use(Waiter waiter, User user) {
-        CompletableFuture<Long> taking = waiter.taking;
+        CompletableFuture<?> taking = waiter.taking;
         if (!taking.isDone()) {
             return;
         }

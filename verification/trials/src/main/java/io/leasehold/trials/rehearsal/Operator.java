@@ -71,17 +71,16 @@ final class Operator implements Environment {
     @Override
     public void begin() throws IOException {
         repairs.mend();
-    }
-
-    @Override
-    public void prepare() throws IOException {
         List<HistorySubject> recorded =
                 subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(HistorySubject.class::cast).toList();
         if (!recorded.isEmpty() && plan.scenes().stream().flatMap(List::stream).anyMatch(step -> step.action() == Action.KILL_CLIENT)) {
-            journal.note("the doomed client starts");
             clientKill = new ClientKill(site, repairs.observer, recorded, plan.seed());
-            clientKill.awaitWork();
         }
+    }
+
+    @Override
+    public void prepare() {
+        Optional.ofNullable(clientKill).ifPresent(ClientKill::awaitWork);
     }
 
     @Override

@@ -27,9 +27,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// The models accept what the manual allows, and nothing else.
 final class ModelsTest {
-    private static final RuntimeException UNAVAILABLE = NodeUnavailableException.of("silent", null);
-    private static final RuntimeException GONE = NoSuchNameException.of("gone", null);
-    private static final List<RuntimeException> FAILURES = List.of(UNAVAILABLE, GONE, CapacityException.of("full"),
+    private final RuntimeException unavailable = NodeUnavailableException.of("silent", null);
+    private final RuntimeException gone = NoSuchNameException.of("gone", null);
+    private final List<RuntimeException> failures = List.of(unavailable, gone, CapacityException.of("full"),
             OutcomeUnknownException.of("lost", null), LeaseExpiredException.of("over", null), AccessDeniedException.of("denied", null));
 
     private final Excuses excuses = new Excuses();
@@ -67,7 +67,7 @@ final class ModelsTest {
     }
 
     private List<RuntimeException> excused(Subject<?> subject, long opened, long begin) {
-        return FAILURES.stream().filter(one -> catchThrowable(() -> excuses.judge(subject, one, opened, new Span(begin, begin))) == null)
+        return failures.stream().filter(one -> catchThrowable(() -> excuses.judge(subject, one, opened, new Span(begin, begin))) == null)
                 .toList();
     }
 
@@ -142,12 +142,12 @@ final class ModelsTest {
         assertThat(excused(subject, 0, Span.now())).isEmpty();
         EnumSet.allOf(Harm.class).forEach(excuses::begin);
         subject.upheavals.add(shake(null));
-        assertThat(excused(subject, 0, Span.now())).isEqualTo(FAILURES);
+        assertThat(excused(subject, 0, Span.now())).isEqualTo(failures);
 
         excuses.endAll();
         upheavals.getLast().end();
         long later = Span.now() + Excuses.GRACE_NANOS;
-        assertThat(excused(subject, 0, later)).as("an old handle").isEqualTo(subject.recreates ? List.of() : List.of(GONE));
+        assertThat(excused(subject, 0, later)).as("an old handle").isEqualTo(subject.recreates ? List.of() : List.of(gone));
         if (subject.replicas == 0) {
             subject.upheavals.add(shake(null));
             upheavals.getLast().complete();
@@ -161,7 +161,7 @@ final class ModelsTest {
     void oneAbsentNodeExcusesNoCallOfThreeReplicas(Kind kind) {
         excuses.begin(Harm.ONE_NODE_AWAY);
         assertThat(excused(kind.create(setting(3, Subject.PATIENT)), 0, Span.now())).isEmpty();
-        assertThat(excused(kind.create(setting(2, Subject.PATIENT)), 0, Span.now())).contains(UNAVAILABLE);
+        assertThat(excused(kind.create(setting(2, Subject.PATIENT)), 0, Span.now())).contains(unavailable);
     }
 
     @ParameterizedTest
