@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Acquires exclusive rights for the threads that share a handle of a structure. Thread-safe.
 ///
@@ -32,8 +32,8 @@ final class ExclusiveRights {
     private final AdaptiveTerms terms;
     private final Pacing pacing;
     private final HeapWriter writer;
-    /// Rights in a row that ended under their holder.
-    private final AtomicInteger losses = new AtomicInteger();
+    /// Whether a right has ended under its holder since one was last asked for.
+    private final AtomicBoolean hasLost = new AtomicBoolean();
     /// By where a range begins, for as long as a thread has or wants it.
     private final ConcurrentMap<Long, Semaphore> turns = new MapMaker().weakValues().makeMap();
 
@@ -57,7 +57,8 @@ final class ExclusiveRights {
         try {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
                     terms.get().exclusiveTerm(), terms.get().exclusiveLife(), deadline.remaining(), true);
-            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn, this::noteEnd);
+            boolean isRetry = hasLost.getAndSet(false);
+            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn, () -> noteLoss(isRetry));
         } catch (OutOfBoundsException e) {
             turn.release();
             throw new StaleAccess("the node has taken the range's chunk back", e);
@@ -67,14 +68,13 @@ final class ExclusiveRights {
         }
     }
 
-    private void noteEnd(boolean wasLost) {
-        if (!wasLost) {
-            losses.set(0);
-            return;
-        }
+    /// One pause ends all rights that are held at the time, and a split holds three. Only the loss of a right that was asked for
+    /// afterwards shows that the term is too short. A longer one would make others wait longer for this client if it dies.
+    private void noteLoss(boolean wasRetry) {
+        hasLost.set(true);
         // The holder may have written a block that it could not link.
         writer.noteLeak();
-        if (losses.incrementAndGet() > 1) {
+        if (wasRetry) {
             terms.noteTooShort();
         }
     }

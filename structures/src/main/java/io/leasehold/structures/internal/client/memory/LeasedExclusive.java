@@ -8,7 +8,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.concurrent.Semaphore;
-import java.util.function.Consumer;
 
 /// An exclusive range that is an exclusive write lease: whoever holds it too long is refused by the node's device.
 final class LeasedExclusive implements Exclusive {
@@ -19,15 +18,15 @@ final class LeasedExclusive implements Exclusive {
     private final Batch batch;
     private final long start;
     private final Semaphore turn;
-    private final Consumer<Boolean> onEnd;
+    private final Runnable onLoss;
     private final MemorySegment word = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG);
     private boolean closed;
     private boolean wasRefused;
 
     /// @param turn is released with the right, for the next thread of this client that wants it
-    /// @param onEnd is told whether the right ended before it was closed
-    LeasedExclusive(Lease lease, Batch batch, long start, Semaphore turn, Consumer<Boolean> onEnd) {
-        this.onEnd = onEnd;
+    /// @param onLoss runs if the right ended before it was closed
+    LeasedExclusive(Lease lease, Batch batch, long start, Semaphore turn, Runnable onLoss) {
+        this.onLoss = onLoss;
         this.lease = lease;
         this.batch = batch;
         this.start = start;
@@ -73,7 +72,9 @@ final class LeasedExclusive implements Exclusive {
         }
         closed = true;
         try {
-            onEnd.accept(wasRefused || !lease.isLive());
+            if (wasRefused || !lease.isLive()) {
+                onLoss.run();
+            }
             batch.close();
             lease.relinquishNow();
         } finally {

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,13 +28,17 @@ final class ExclusiveRightsTest {
     /// Nothing expires on a busy machine.
     private static final LeaseTerms TERMS = new LeaseTerms(PATIENCE, PATIENCE, PATIENCE, PATIENCE, true);
 
-    private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+    private final AtomicLong skippedNanos = new AtomicLong();
+    private final LongSupplier clock = () -> System.nanoTime() + skippedNanos.get();
+    private final MemoryNode node =
+            MemoryNode.start(NodeOptions.ofMemory(16 << 20).withTerms(Duration.ofMinutes(1), Duration.ofMinutes(10)).withClock(clock));
     private final LeasedMemory own = open();
     private final LeasedMemory other = open();
     private final List<String> served = new CopyOnWriteArrayList<>();
 
     private LeasedMemory open() {
-        return Memories.open(Session.connect(node.address(), SessionOptions.defaults()), "shared", 64, Protection.STRUCTURE, TERMS);
+        Session session = Session.connect(node.address(), SessionOptions.defaults().withClock(clock));
+        return Memories.open(session, "shared", 64, Protection.STRUCTURE, TERMS);
     }
 
     @AfterEach
@@ -78,6 +84,28 @@ final class ExclusiveRightsTest {
     void anotherRangeDoesNotWait() {
         try (Exclusive _ = take(own, PATIENCE)) {
             own.exclusive(own.root() + Long.BYTES, Long.BYTES, Duration.ZERO).close();
+        }
+    }
+
+    /// Others wait for the term of a client that dies.
+    @Test
+    void singlePausesLeaveTheTermAlone_howeverManyRightsTheyEnd() {
+        loseTwoRights();
+        take(own, PATIENCE).close();
+        loseTwoRights();
+        assertThat(own.terms().get()).isEqualTo(TERMS);
+    }
+
+    @Test
+    void theTermDoublesWhenTheRetryIsTooSlowAsWell() {
+        loseTwoRights();
+        loseTwoRights();
+        assertThat(own.terms().get()).isEqualTo(TERMS.doubled());
+    }
+
+    private void loseTwoRights() {
+        try (Exclusive _ = take(own, PATIENCE); Exclusive _ = own.exclusive(own.root() + Long.BYTES, Long.BYTES, PATIENCE)) {
+            skippedNanos.addAndGet(TERMS.exclusiveLife().plusSeconds(1).toNanos());
         }
     }
 
