@@ -9,8 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/// A durable node whose calls and streams are attacked; the device of [VictimMain] has no streams. It prints its address, and then what
-/// its peers hold for each line of its input.
+/// A durable node whose calls and streams are attacked. It prints its address, and then what its peers hold for each line of its input.
 final class DurableVictimMain {
     /// The maps that an [Intruder] may write, may only read, and may not use.
     static final String WRITABLE = "writable";

@@ -27,9 +27,14 @@ final class VictimMain {
         NodeOptions options = NodeOptions.ofMemory(MEMORY_BYTES).withTerms(Duration.ofSeconds(60), Duration.parse(arguments[1]))
                 .withLimits(1024, 4096, 256);
         DeviceOptions soft = options.device().withLinks(Link.TCP, Link.SHARED_MEMORY);
-        try (MutantDevice device = MutantDevice.of(RdmaDevice.open(soft)); MemoryNode node = MemoryNode.start(device, options);
+        Mutation lie = Mutation.valueOf(arguments[0]);
+        // A node takes a wrapped device for a card, and would start a thread for each queue pair, which it never does in production.
+        try (RdmaDevice device = lie == Mutation.NONE ? RdmaDevice.open(soft) : MutantDevice.of(RdmaDevice.open(soft));
+                MemoryNode node = MemoryNode.start(device, options);
                 BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-            device.mutate(Mutation.valueOf(arguments[0]));
+            if (device instanceof MutantDevice mutant) {
+                mutant.mutate(lie);
+            }
             System.out.println(node.address());
             while (input.readLine() != null) {
                 NodeCounts counts = node.counts();
