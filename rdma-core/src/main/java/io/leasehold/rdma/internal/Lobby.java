@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /// The connections of a listening port that have no answer yet, of which there may be only so many. Thread-safe.
 ///
@@ -19,6 +20,11 @@ public final class Lobby {
 
     public Lobby(int places) {
         this.places = places;
+    }
+
+    /// Whether a place is free, or `mayGo` accepts the connection that [#enter] would close.
+    public synchronized boolean hasPlace(Predicate<Closeable> mayGo) {
+        return silent.size() + heard.size() < places || (!silent.isEmpty() && mayGo.test(silent.getFirst()));
     }
 
     /// Gives a connection a place, and closes the one that has to go for it.

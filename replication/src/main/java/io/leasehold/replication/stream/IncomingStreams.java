@@ -82,6 +82,7 @@ public final class IncomingStreams implements StreamHandler, AutoCloseable {
             }
             serve(new MessageStream(bytes, clock), request.admission());
         } catch (ProtocolException e) {
+            request.penalty().charge();
             LOG.log(Level.WARNING, "the node closes the stream of a member that sent {0}", e.getMessage());
         } catch (IOException | RdmaException | LeaseException e) {
             LOG.log(Level.DEBUG, "a stream of a member has ended: {0}", e.getMessage());

@@ -8,6 +8,7 @@ import io.leasehold.lease.internal.node.fabric.FabricPart;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.ReplyThrottle;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.settings.Headroom;
@@ -16,6 +17,7 @@ import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.Penalty;
 import io.leasehold.rdma.internal.stream.StreamRequest;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -119,9 +121,10 @@ final class ConnectionDesk {
     private void connectControl(ConnectionRequest request, ConnectionHello hello) {
         Server server = servers.of(hello.session());
         FabricPart device = server.partition.device;
+        Penalty penalty = request instanceof StreamRequest remote ? remote.penalty() : Penalty.NONE;
         ControlConnection connection = new ControlConnection(serials.incrementAndGet(), hello.session(), request.principal(),
                 request.admission(), server.queue::touch, fabric.controlDomain(), device.controlCompletions(), server.partition.replies,
-                request instanceof StreamRequest);
+                new ReplyThrottle(penalty, loop::tell, clock), request instanceof StreamRequest);
         String refusal = decide(() -> add(connection, server));
         if (refusal != null) {
             connection.close();
@@ -192,7 +195,7 @@ final class ConnectionDesk {
         } else if (admit(request, hello) != null) {
             try {
                 ByteStream stream = streams.acceptStream();
-                if (decide(() -> add(hello, stream)) != null) {
+                if (decide(() -> add(hello, stream, streams.penalty())) != null) {
                     NodeCalls.discard(stream);
                 }
             } catch (RdmaException e) {
@@ -279,10 +282,10 @@ final class ConnectionDesk {
         return null;
     }
 
-    private @Nullable String add(ConnectionHello hello, ByteStream stream) {
+    private @Nullable String add(ConnectionHello hello, ByteStream stream, Penalty penalty) {
         NodeSession session = sessions.find(hello.session());
         return closed || session == null || session.ended ? UNKNOWN_SESSION
-                : calls.add(session, stream, hello.index() == ConnectionHello.FOR_ENGINE);
+                : calls.add(session, stream, penalty, hello.index() == ConnectionHello.FOR_ENGINE);
     }
 
     private void timeOver(ControlConnection connection) {

@@ -69,7 +69,11 @@ public record Hello(int kind, int links, int patienceMillis, QueuePairAddress so
     ///
     /// @throws ProtocolViolation if it is none
     public static Hello read(SocketChannel channel, long deadlineNanos) throws IOException {
-        ByteBuffer fixed = readFully(channel, FIXED_BYTES, deadlineNanos);
+        return readRest(readFully(channel, FIXED_BYTES, deadlineNanos), channel, deadlineNanos);
+    }
+
+    /// As [#read], if the first [#FIXED_BYTES] have been read already.
+    static Hello readRest(ByteBuffer fixed, SocketChannel channel, long deadlineNanos) throws IOException {
         checkMagic(fixed);
         int kind = fixed.get(10);
         int links = fixed.get(11);

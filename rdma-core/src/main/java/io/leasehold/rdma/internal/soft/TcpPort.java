@@ -20,7 +20,8 @@ final class TcpPort {
     private static final System.Logger LOG = System.getLogger(TcpPort.class.getName());
     /// Connections that have not said hello, or wait for an answer.
     private static final int PENDING_MAX = 256;
-    private static final int BACKLOG = 256;
+    /// While [Arrivals] paces a flood, a connection waits there for a quarter of a second at most.
+    private static final int BACKLOG = 1024;
     /// The process needs these for its files.
     private static final int KEPT_DESCRIPTORS = 48;
     private static final Duration HELLO_PATIENCE = Duration.ofSeconds(5);
@@ -32,11 +33,16 @@ final class TcpPort {
     private final int port;
     private final Thread thread;
     private final Lobby lobby = new Lobby(PENDING_MAX);
+    private final Arrivals arrivals;
+    private final Penalties penalties;
 
     private TcpPort(SoftDevice device, ServerSocketChannel server) throws IOException {
         this.device = device;
         this.server = server;
         port = ((InetSocketAddress) server.getLocalAddress()).getPort();
+        // A TLS handshake reads all its bytes itself.
+        arrivals = new Arrivals(server, lobby, PENDING_MAX, device.tls().isEnabled() ? 0 : Hello.FIXED_BYTES, NicClock::nanos);
+        penalties = new Penalties(NicClock::nanos, (task, nanos) -> device.timer().after(nanos, task));
         thread = device.threads().newPlatform("leasehold-nic-" + device.attributes().name() + "-accept", this::accept);
     }
 
@@ -66,9 +72,13 @@ final class TcpPort {
 
     private void accept() {
         try {
-            while (server.isOpen()) {
+            while (server.isOpen() && !thread.isInterrupted()) {
                 try {
-                    admit(server.accept());
+                    arrivals.await().forEach(this::startGreeting);
+                    SocketChannel channel = arrivals.mayAccept() ? server.accept() : null;
+                    if (channel != null) {
+                        admit(channel);
+                    }
                 } catch (IOException | RuntimeException | Error e) {
                     if (server.isOpen()) {
                         // As when the process has too many files or threads: others may go away.
@@ -79,6 +89,9 @@ final class TcpPort {
             }
         } catch (InterruptedException e) {
             LOG.log(System.Logger.Level.WARNING, "{0} was interrupted and ends", thread.getName());
+        } finally {
+            stop();
+            arrivals.clear();
         }
     }
 
@@ -89,18 +102,18 @@ final class TcpPort {
             closeQuietly(channel);
             return;
         }
-        if (!lobby.enter(channel)) {
+        if (!arrivals.tryAdd(channel, NicClock.deadline(HELLO_PATIENCE))) {
             LOG.log(System.Logger.Level.WARNING, "dropping a connection: {0} others wait for a response", PENDING_MAX);
             closeQuietly(channel);
-            return;
         }
-        Runnable release = () -> lobby.leave(channel);
+    }
+
+    private void startGreeting(Arrivals.Arrival arrival) {
         try {
-            device.threads().startJob("leasehold-nic-hello", () -> greet(channel, release));
+            device.threads().startJob("leasehold-nic-hello", () -> greet(arrival));
         } catch (RuntimeException | Error e) {
-            release.run();
-            closeQuietly(channel);
-            throw e;
+            arrival.close();
+            LOG.log(System.Logger.Level.WARNING, "dropping a connection for which there is no thread", e);
         }
     }
 
@@ -114,22 +127,23 @@ final class TcpPort {
         }
     }
 
-    private void greet(SocketChannel plain, Runnable release) {
+    private void greet(Arrivals.Arrival arrival) {
+        Runnable release = () -> lobby.leave(arrival);
         boolean handedOver = false;
-        SocketChannel channel = plain;
+        SocketChannel channel = arrival.channel;
         var connection = new PeerConnection(channel, null);
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            long deadlineNanos = NicClock.deadline(HELLO_PATIENCE);
-            channel = secured(plain, deadlineNanos);
-            Hello hello = Hello.read(channel, deadlineNanos);
+            channel = secured(arrival.channel, arrival.deadlineNanos);
+            Hello hello = device.tls().isEnabled() ? Hello.read(channel, arrival.deadlineNanos)
+                    : Hello.readRest(arrival.first, channel, arrival.deadlineNanos);
             long patienceNanos = Math.clamp(hello.patienceMillis(), 1, PATIENCE_MAX_MILLIS) * 1_000_000L;
             if (hello.targetDevice() != 0 && hello.targetDevice() != device.id()) {
                 refuse(channel, RdmaError.UNREACHABLE, "another device listens here now");
                 return;
             }
             connection = agree(channel, hello);
-            lobby.heard(plain);
+            lobby.heard(arrival);
             if ((hello.links() & device.dialledLinks() & connection.link()) == 0) {
                 refuse(channel, RdmaError.UNREACHABLE, "the peers have no link in common, or shared memory alone on two hosts");
             } else if (hello.kind() == Hello.ATTACH) {
@@ -165,7 +179,7 @@ final class TcpPort {
             refuse(connection.channel(), RdmaError.UNREACHABLE, "the device does not listen");
             return false;
         }
-        listener.dispatch(TcpRequest.waiting(device, connection, hello, patienceNanos, release));
+        TcpRequest.waiting(device, connection, hello, penalties, patienceNanos, release).dispatchTo(listener);
         return true;
     }
 
@@ -208,9 +222,10 @@ final class TcpPort {
         }
     }
 
-    /// Stops listening.
-    void stop() {
+    /// Stops listening. The port is free when this returns, also if another thread has begun to close the selector.
+    synchronized void stop() {
         closeQuietly(server);
+        closeQuietly(arrivals::stop);
     }
 
     /// Waits until the thread has ended, after [#stop].

@@ -6,6 +6,7 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.Penalty;
 import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
@@ -23,27 +24,45 @@ final class TcpRequest implements StreamRequest, PendingConnection {
     private final SoftDevice device;
     private final PeerConnection connection;
     private final Hello hello;
+    private final Penalties penalties;
+    private final Penalties.Peer peer;
     private final Runnable onAnswer;
     private final AtomicBoolean answered = new AtomicBoolean();
     private volatile @Nullable Future<?> expiry;
 
-    private TcpRequest(SoftDevice device, PeerConnection connection, Hello hello, Runnable onAnswer) {
+    private TcpRequest(SoftDevice device, PeerConnection connection, Hello hello, Penalties penalties, Runnable onAnswer) {
         this.device = device;
         this.connection = connection;
         this.hello = hello;
         this.onAnswer = onAnswer;
+        this.penalties = penalties;
+        peer = new Penalties.Peer(TlsChannel.plainOf(connection.channel()).socket().getInetAddress(), principal().orElse(""),
+                hello.source().endpoint().device());
     }
 
     /// A request that expires when its dialler's patience ends.
     ///
     /// @param onAnswer runs once, when the request is answered, expired or given up
-    static TcpRequest waiting(SoftDevice device, PeerConnection connection, Hello hello, long patienceNanos, Runnable onAnswer) {
-        var request = new TcpRequest(device, connection, hello, onAnswer);
+    static TcpRequest waiting(SoftDevice device, PeerConnection connection, Hello hello, Penalties penalties, long patienceNanos,
+            Runnable onAnswer) {
+        var request = new TcpRequest(device, connection, hello, penalties, onAnswer);
         device.addRequest(request);
         // It may run before it is known here; then there is nothing to cancel.
         request.expiry = device.timer().after(patienceNanos,
                 () -> request.refuse(RdmaError.TIMEOUT, "the listener did not respond in time"));
         return request;
+    }
+
+    /// Hands the request to the listener when the peer has served its penalty.
+    void dispatchTo(SoftListener listener) {
+        if (!penalties.tryAdmit(peer, () -> listener.dispatch(this))) {
+            refuse(RdmaError.REJECTED, "this client has violated the protocol too often; try again later");
+        }
+    }
+
+    @Override
+    public Penalty penalty() {
+        return penalties.of(peer);
     }
 
     @Override

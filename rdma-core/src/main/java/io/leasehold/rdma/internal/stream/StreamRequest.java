@@ -8,4 +8,7 @@ public interface StreamRequest extends ConnectionRequest {
     ///
     /// @throws io.leasehold.rdma.RdmaException if the peer has gone
     ByteStream acceptStream();
+
+    /// The penalty of the peer, whichever way the request is answered.
+    Penalty penalty();
 }

@@ -199,6 +199,7 @@ final class HostilePeerTest {
     /// More than the device has patience with at a time.
     @Test
     void aCrowdOfSilentConnectionsTurnsNobodyAway() throws IOException, InterruptedException {
+        int threadsBefore = pair.server.device.resources().threads();
         List<SocketChannel> crowd = new ArrayList<>();
         for (int i = 0; i < 600; i++) {
             crowd.add(dial());
@@ -206,6 +207,8 @@ final class HostilePeerTest {
         try (SocketChannel channel = impersonate()) {
             channel.write(frame(Frame.PING, 0, 0, 0, 0));
             assertThat(Frame.type(Hello.readFully(channel, Frame.HEADER_BYTES, NicClock.deadline(PATIENCE)), 0)).isEqualTo(Frame.PONG);
+            assertThat(pair.server.device.resources().threads()).as("only the one that has spoken takes threads")
+                    .isLessThan(threadsBefore + 8);
         }
         for (SocketChannel channel : crowd) {
             channel.close();

@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.Penalty;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +84,7 @@ public final class NodeCalls {
     }
 
     /// As for a queue pair. A provider may block, so a stream has a loop of its own unless it is for the engine alone.
-    public @Nullable String add(NodeSession session, ByteStream stream, boolean isForEngine) {
+    public @Nullable String add(NodeSession session, ByteStream stream, Penalty penalty, boolean isForEngine) {
         Slot slot = new Slot(session, isForEngine);
         String engine = isForEngine ? authoriser.providerName() : null;
         String refusal = isForEngine && engine == null ? "the node has no resident engine" : vacate(slot);
@@ -92,8 +93,8 @@ public final class NodeCalls {
         }
         try {
             StreamLoop loop = isForEngine ? nextEngineLoop() : new StreamLoop(threadName + "-providers", SystemClock.NANOS, false);
-            ServedStream served = new ServedStream(stream, loop, authoriser.of(session), engine, thread -> dispatcher(session, thread),
-                    SystemClock.NANOS);
+            ServedStream served = new ServedStream(stream, penalty, loop, authoriser.of(session), engine,
+                    thread -> dispatcher(session, thread), SystemClock.NANOS);
             keep(slot, served);
             loop.add(served);
             return null;

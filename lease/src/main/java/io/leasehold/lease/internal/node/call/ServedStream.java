@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.protocol.WholeCall;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.stream.ByteStream;
+import io.leasehold.rdma.internal.stream.Penalty;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -37,6 +38,7 @@ final class ServedStream implements ServedConnection {
     private static final int UNANSWERED_BYTES_MAX = 256 << 10;
 
     final ByteStream stream;
+    final Penalty penalty;
     private final FrameStream frames;
     private final StreamLoop loop;
     private final SessionPermits permits;
@@ -57,9 +59,10 @@ final class ServedStream implements ServedConnection {
     long busyNanos;
 
     /// @param engine the name of the engine if the stream is for that alone
-    ServedStream(ByteStream stream, StreamLoop loop, SessionPermits permits, @Nullable String engine,
+    ServedStream(ByteStream stream, Penalty penalty, StreamLoop loop, SessionPermits permits, @Nullable String engine,
             Function<Executor, CallDispatcher> dispatchers, LongSupplier clock) {
         this.stream = stream;
+        this.penalty = penalty;
         this.loop = loop;
         this.permits = permits;
         this.clock = clock;

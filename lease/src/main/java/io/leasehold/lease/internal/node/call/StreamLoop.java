@@ -213,8 +213,10 @@ final class StreamLoop {
 
     private void drop(ServedStream served, Throwable cause) {
         switch (cause) {
-            case MalformedMessageException _ ->
+            case MalformedMessageException _ -> {
+                served.penalty.charge();
                 LOG.log(Level.WARNING, "a client violated the call protocol, so the node closes its stream: {0}", cause.getMessage());
+            }
             case IOException _ -> LOG.log(Level.DEBUG, "a stream broke: {0}", cause.getMessage());
             default -> LOG.log(Level.ERROR, "the node failed to serve a stream, and closes it", cause);
         }

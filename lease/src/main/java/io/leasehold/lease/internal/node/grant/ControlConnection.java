@@ -48,6 +48,8 @@ public final class ControlConnection implements AutoCloseable {
     private final Consumer<ControlConnection> onTouched;
     private final ControlBuffers buffers;
     private final ReplyEncoder encoder;
+    private final ReplyThrottle throttle;
+    private final Runnable resume = this::touch;
     private final QueuePair queuePair;
     private final SendBatch batch;
     // How many answers were sent, and how many of them are out for sure. Answer n is in buffer n mod SENDS.
@@ -69,7 +71,8 @@ public final class ControlConnection implements AutoCloseable {
     /// @param startsSmall whether the buffers grow on demand; the first burst of requests may then have to wait for receives
     public ControlConnection(long serial, UUID claimed, Optional<String> principal, BooleanSupplier admission,
             Consumer<ControlConnection> onTouched, ProtectionDomain domain, CompletionQueue completions, ReplyEncoder encoder,
-            boolean startsSmall) {
+            ReplyThrottle throttle, boolean startsSmall) {
+        this.throttle = throttle;
         this.encoder = encoder;
         this.principal = principal;
         this.admission = admission;
@@ -219,8 +222,14 @@ public final class ControlConnection implements AutoCloseable {
 
     /// Sends an answer with the next [#flush].
     public void send(long requestId, Reply reply) {
+        judge(reply);
         encoder.any(requestId, reply);
         send(encoder.bytes(), encoder.length());
+    }
+
+    /// Holds back this reply and the following ones for a while, if it shows that the client keeps misbehaving.
+    void judge(Reply reply) {
+        throttle.judge(reply, resume);
     }
 
     void send(byte[] reply, int length) {
@@ -258,7 +267,7 @@ public final class ControlConnection implements AutoCloseable {
     public void flush() {
         touched = false;
         receivedSinceFlush = 0;
-        if (!failed && batch.size() > 0) {
+        if (!failed && batch.size() > 0 && (leaving || !throttle.isHolding())) {
             endLast(leaving);
             failed = batch.post() != PostStatus.POSTED;
         }

@@ -14,6 +14,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ReplyEncoder;
 import io.leasehold.lease.internal.time.TimerQueue.Timer;
+import io.leasehold.rdma.internal.shared.Pace;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -124,6 +125,9 @@ public final class NodeSession implements Grantee {
 
     /// Answers a request, now or when it is sent again.
     public void answer(long requestId, Reply reply) {
+        if (connection != null) {
+            connection.judge(reply);
+        }
         answer(requestId, partition.replies.any(requestId, reply));
     }
 

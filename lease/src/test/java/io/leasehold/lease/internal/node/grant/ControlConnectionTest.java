@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlCodec.Frame;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
+import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
@@ -18,6 +19,7 @@ import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.WorkCompletion;
+import io.leasehold.rdma.internal.stream.Penalty;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -30,9 +32,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Which answers complete at the node: each completion wakes its control thread.
+/// Which answers complete at the node: each completion wakes its control thread. The test is a penalty that forgives nothing.
 @Timeout(20)
-final class ControlConnectionTest {
+final class ControlConnectionTest implements Penalty {
     private static final int ANSWERS = 1_000;
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -44,9 +46,12 @@ final class ControlConnectionTest {
     private final MemoryRegion buffer = domain.register(arena.allocate(ControlCodec.MESSAGE_BYTES), EnumSet.of(AccessFlag.LOCAL_WRITE));
     private final QueuePair peer =
             domain.createQueuePair(QueuePairOptions.of(received, received).withDepth(ControlCodec.RECEIVES, ANSWERS));
+    private final List<Runnable> holds = new ArrayList<>();
+    private int touches;
+    private long nowNanos;
     private final ControlConnection connection =
-            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> { }, domain, completions, new ReplyEncoder(),
-                    true);
+            new ControlConnection(1, new UUID(0, 1), Optional.empty(), () -> true, _ -> touches++, domain, completions, new ReplyEncoder(),
+                    new ReplyThrottle(this, Runnable::run, () -> nowNanos), true);
     private final WorkCompletion completion = new WorkCompletion();
 
     ControlConnectionTest() {
@@ -56,6 +61,16 @@ final class ControlConnectionTest {
         peer.toReadyToReceive(own.address());
         own.toReadyToSend(PATIENCE);
         peer.toReadyToSend(PATIENCE);
+    }
+
+    @Override
+    public boolean charge() {
+        return true;
+    }
+
+    @Override
+    public void whenServed(Runnable task) {
+        holds.add(task);
     }
 
     @AfterEach
@@ -100,6 +115,39 @@ final class ControlConnectionTest {
             count++;
         }
         return count;
+    }
+
+    @Test
+    void anOffenderGetsItsRepliesWhenItHasServedItsPenalty() {
+        takeAnswers(ANSWERS);
+        connection.send(0, new Failed(Reason.BAD_REQUEST, ""));
+        connection.send(1, new Failed(Reason.BAD_REQUEST, ""));
+        answer(3);
+        assertThat(arrived()).isZero();
+        assertThat(holds).hasSize(1);
+
+        touches = 0;
+        holds.getFirst().run();
+        assertThat(touches).as("it asks to be flushed").isOne();
+        connection.flush();
+        assertThat(arrived()).isEqualTo(5);
+    }
+
+    @Test
+    void nothingThatACorrectClientDoesIsAnOffence_butAFloodOfHeartbeatsIs() {
+        EnumSet.complementOf(EnumSet.of(Reason.BAD_REQUEST)).forEach(reason -> connection.judge(new Failed(reason, "")));
+        beat(ControlCodec.REQUESTS_MAX, 0);
+        beat(1000, 4_000_000);
+        assertThat(holds).isEmpty();
+        beat(1000, 100_000);
+        assertThat(holds).hasSize(1);
+    }
+
+    private void beat(int count, long intervalNanos) {
+        for (int i = 0; i < count; i++) {
+            nowNanos += intervalNanos;
+            connection.judge(new BeatReply(0, 0, 0));
+        }
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.leasehold.lease.internal.node.grant;
+package io.leasehold.rdma.internal.shared;
 
 /// How often something may be done: so many times at once, and from then on no oftener than it has become due again. For one thread.
 ///
@@ -11,10 +11,15 @@ public final class Pace {
     /// @param intervalNanos how often it becomes due
     /// @param atOnce how often it may be done before that matters
     /// @param nowNanos the clock now
-    Pace(long intervalNanos, int atOnce, long nowNanos) {
+    public Pace(long intervalNanos, int atOnce, long nowNanos) {
         this.intervalNanos = intervalNanos;
         aheadNanos = intervalNanos * atOnce;
         dueNanos = nowNanos;
+    }
+
+    /// How long it is until all that was counted has become due.
+    public long waitNanos(long nowNanos) {
+        return Math.max(0, dueNanos - nowNanos - aheadNanos);
     }
 
     /// Asks to do it once more, which counts unless it takes longer than `patienceNanos`.

@@ -1,4 +1,4 @@
-package io.leasehold.lease.internal.node.grant;
+package io.leasehold.rdma.internal.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
