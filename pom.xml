@@ -14,6 +14,7 @@
   <modules>
     <module>bom</module>
     <module>verification/test-support</module>
+    <module>verification/runner</module>
     <module>rdma-core</module>
     <module>testkit</module>
     <module>lease</module>
@@ -40,8 +41,6 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- Empty, so that -DargLine=... (or a coverage agent) can add JVM flags to the tests. -->
     <argLine/>
-    <!-- The highest JIT level of the test JVMs. Tests that count allocations keep it at 4, for escape analysis. -->
-    <test.jit.level>4</test.jit.level>
     <test.jvm.flags/>
     <!-- The test JVMs of a module whose tests often wait, and beside which Maven has no other module to build. -->
     <test.forks.alone>2</test.forks.alone>
@@ -182,7 +181,7 @@
             </includes>
             <!-- Class path: test engines and package-private access need no flags there. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=${test.jit.level} ${test.jvm.flags}</argLine>
+            <argLine>@{argLine} -Xmx2g --enable-native-access=ALL-UNNAMED ${test.jvm.flags}</argLine>
             <excludedGroups>${test.excluded.tag}</excludedGroups>
             <environmentVariables><GLIBC_TUNABLES>${test.malloc}</GLIBC_TUNABLES></environmentVariables>
             <!-- A test that hangs fails the build instead of holding it. -->
@@ -222,7 +221,7 @@
     <plugins>
       <plugin><artifactId>maven-enforcer-plugin</artifactId></plugin>
       <plugin>
-        <!-- bin/lib/lint.sh finds the libraries of each module there. -->
+        <!-- bin/test finds the libraries of each module there. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
@@ -243,14 +242,10 @@
       <build><plugins><plugin><artifactId>maven-toolchains-plugin</artifactId></plugin></plugins></build>
     </profile>
     <profile>
-      <!-- At small counts the optimising compiler takes more processor time than it saves. -->
       <id>quick-tier</id>
       <activation><property><name>leasehold.tier</name><value>!long</value></property></activation>
       <properties>
-        <test.jit.level>1</test.jit.level>
-        <!-- Without it G1's barriers are dear, and so are a new JVM's page faults. Only Linux has huge pages. -->
-        <!-- The long tier keeps G1, and verifies the bytecode. -->
-        <test.jvm.flags>-XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.flags>
+        <test.jvm.flags>"@${maven.multiModuleProjectDirectory}/.mvn/quick-tier.args"</test.jvm.flags>
         <!-- At small counts most of the time goes into timeouts and lease terms, so two JVMs leave the cores idle. -->
         <test.forks.alone>3</test.forks.alone>
         <test.module.seconds>1800</test.module.seconds>

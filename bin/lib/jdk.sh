@@ -31,12 +31,10 @@ MESSAGE
   return 1
 }
 
-# prepare_maven JDK: checks that mvn is there and has it run on that JDK, so that one warm javac compiles all modules.
+# prepare_maven JDK: has mvn run on that JDK, so that one warm javac compiles all modules. Without one on PATH, mvn is the wrapper in `root`.
 prepare_maven() {
-  if ! command -v mvn >/dev/null; then
-    echo "Leasehold is built by Maven 3.8.7 or newer, and there is no mvn on PATH: install the package 'maven'." >&2
-    return 1
-  fi
+  # shellcheck disable=SC2154,SC2317,SC2329
+  command -v mvn >/dev/null || mvn() { "$root/mvnw" "$@"; }
   export JAVA25_HOME=$1 JAVA_HOME=$1
   # Maven's own libraries use Unsafe, and JDK 25 would warn of that in each run.
   export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"

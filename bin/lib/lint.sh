@@ -24,7 +24,7 @@ start_lint() {
   mkdir -p "$lint_work"
   (cd "$root" && find . -name '*.java' | cut -c 3- | sort >"$lint_work/sources")
   (
-    cd "$lint_module"
+    cd "$lint_module" || exit
     "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -proc:none -d "$lint_work" \
       -cp "src/test/java:$root/verification/test-support/src/main/java:$own" src/test/java/io/leasehold/checks/Lint.java
     exec nice -n 19 "$JAVA_HOME/bin/java" "@$root/.mvn/jvm.config" @javac-internals.args -Xms2g -Xmx3g -XX:+UnlockDiagnosticVMOptions \

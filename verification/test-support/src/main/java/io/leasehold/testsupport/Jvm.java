@@ -9,6 +9,8 @@ import java.util.List;
 public final class Jvm {
     /// Surefire starts its JVMs from a jar that holds only a manifest, and tells the real class path by a property of its own.
     public static final String CLASS_PATH = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+    /// The AOT cache that `bin/test` has made for that class path, or empty.
+    private static final String AOT_CACHE = System.getProperty("leasehold.test.aot", "");
 
     private final String mainClass;
     private final List<String> options = new ArrayList<>();
@@ -74,10 +76,20 @@ public final class Jvm {
             // A child lives for seconds, much of which goes into loading classes that the long tier verifies.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
         }
+        if (canUseAotCache()) {
+            // A JVM that refuses the cache starts without it, and must not say so among the output.
+            command.addAll(List.of("-XX:AOTCache=" + AOT_CACHE, "-Xlog:aot*=off,cds*=off"));
+        }
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, mainClass));
         command.addAll(arguments);
         return command;
+    }
+
+    /// With an agent or a changed module graph, the JVM would drop the cache, and the JDK's own archive with it.
+    private boolean canUseAotCache() {
+        return !AOT_CACHE.isEmpty() && classPath.equals(CLASS_PATH)
+                && options.stream().noneMatch(option -> option.startsWith("--add-") || option.startsWith("-javaagent"));
     }
 
     /// A builder for the command, for callers that redirect its streams.

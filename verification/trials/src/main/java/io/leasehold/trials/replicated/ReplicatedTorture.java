@@ -27,13 +27,10 @@ import java.util.stream.Stream;
 public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     private static final Duration PACE = Duration.ofMillis(20);
     private static final int OPERATIONS_BEFORE_MAX = 6;
-    private static final int ROUNDS_WORTH_A_CACHE = 15;
     // The JDK forgets the level of a logger that nobody refers to.
     private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     private final Plan plan;
-    private final Path root;
-    private final String classPath;
     private final Journal journal;
     private final TestCluster nodes;
     private final Consumer<String> progress;
@@ -71,8 +68,6 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
         this.progress = progress;
         report = new Report(plan.seed());
         random = new SplittableRandom(plan.seed());
-        this.root = root;
-        classPath = plan.mutant().classPath(root);
         nodes = DurableNodeMain.cluster(root, plan.replicas(), plan.mutant(), 1);
     }
 
@@ -119,9 +114,6 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
         stage = "round " + round + " of " + plan.rounds() + ": " + strike;
         clients = new Clients(workloads.stream().flatMap(workload -> workload.begin(round).stream()).toList(), PACE, TestCluster.LONG);
         clients.awaitProgress(random.nextInt(1, OPERATIONS_BEFORE_MAX));
-        if (round == 1 && plan.rounds() >= ROUNDS_WORTH_A_CACHE) {
-            new AotCache(root, classPath).speedUp(nodes);
-        }
         strike.carryOut(new Round(nodes, random.split(), clients, report, detail -> {
             stage += ", " + detail;
             journal.note(stage);

@@ -1,0 +1,114 @@
+package io.leasehold.runner;
+
+import io.leasehold.testsupport.Tier;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.TestTag;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.Launcher;
+import org.junit.platform.launcher.PostDiscoveryFilter;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.TestPlan;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+/// The program of a [Fork], which reads names of classes from a socket and responds to each with an [Outcome].
+final class ForkMain implements TestExecutionListener {
+    private static final Path STAT = Path.of("/proc/self/stat");
+    /// In that file, the ticks of the process and of its children, in user and kernel mode, follow so many fields after the name.
+    private static final int FIELDS_BEFORE_TICKS = 11;
+    private static final Duration TICK = Duration.ofMillis(10);
+
+    private final List<String> failures = new ArrayList<>();
+    private final List<String> skips = new ArrayList<>();
+    private final boolean isOptimised;
+    private final TestPlan plan;
+    private int passed;
+    private boolean hasOptimisedTests;
+
+    private ForkMain(Launcher launcher, String className, boolean isOptimised) {
+        this.isOptimised = isOptimised;
+        PostDiscoveryFilter filter = test -> FilterResult.includedIf(isWanted(test));
+        plan = launcher.discover(LauncherDiscoveryRequestBuilder.request().selectors(DiscoverySelectors.selectClass(className))
+                .filters(filter).build());
+    }
+
+    /// The arguments are the socket's path and [Job#isOptimised].
+    static void main(String[] arguments) {
+        try (SocketChannel runner = SocketChannel.open(UnixDomainSocketAddress.of(arguments[0]))) {
+            BufferedReader names = new BufferedReader(Channels.newReader(runner, StandardCharsets.UTF_8));
+            Launcher launcher = LauncherFactory.create();
+            for (String name = names.readLine(); name != null; name = names.readLine()) {
+                Outcome outcome = new ForkMain(launcher, name, Boolean.parseBoolean(arguments[1])).run(launcher);
+                // An interrupt that a test has left behind would close the socket.
+                Thread.interrupted();
+                new ObjectOutputStream(Channels.newOutputStream(runner)).writeObject(outcome);
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            e.printStackTrace(System.err);
+            System.exit(1);
+        }
+        // Tests may have left threads behind.
+        System.exit(0);
+    }
+
+    private boolean isWanted(TestDescriptor test) {
+        if (Tier.isQuick() && test.getTags().contains(TestTag.create("long"))) {
+            return false;
+        }
+        boolean needsOptimiser = test.getTags().contains(TestTag.create("optimised"));
+        hasOptimisedTests |= needsOptimiser && !isOptimised;
+        return needsOptimiser == isOptimised;
+    }
+
+    private Outcome run(Launcher launcher) throws IOException {
+        long startNanos = System.nanoTime();
+        Duration before = processorTime();
+        launcher.execute(plan, this);
+        return new Outcome(passed, failures, skips, Duration.ofNanos(System.nanoTime() - startNanos), processorTime().minus(before),
+                hasOptimisedTests);
+    }
+
+    private static Duration processorTime() throws IOException {
+        if (!Files.exists(STAT)) {
+            return Duration.ZERO;
+        }
+        String[] fields = Files.readString(STAT).replaceFirst(".*\\) ", "").split(" ", -1);
+        return TICK.multipliedBy(Stream.of(fields).skip(FIELDS_BEFORE_TICKS).limit(4).mapToLong(Long::parseLong).sum());
+    }
+
+    @Override
+    public synchronized void executionSkipped(TestIdentifier test, String reason) {
+        skips.addAll(Collections.nCopies(Math.max(1, plan.getDescendants(test).size()), reason));
+    }
+
+    @Override
+    public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        String cause = result.getThrowable().map(Throwable::toString).orElse("");
+        switch (result.getStatus()) {
+            case SUCCESSFUL -> passed += test.isTest() ? 1 : 0;
+            case ABORTED -> executionSkipped(test, result.getThrowable().map(Throwable::getMessage).orElse(cause));
+            case FAILED -> {
+                failures.add(test.getLegacyReportingName() + ": " + cause);
+                System.err.println("FAILED " + test.getLegacyReportingName() + ", " + test.getDisplayName());
+                result.getThrowable().ifPresent(failure -> failure.printStackTrace(System.err));
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.leasehold.runner;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.leasehold.testsupport.Tier;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// Runs the test classes of all packaged modules from one queue, the longest first. Maven would have each module wait for the tests of
+/// its dependencies.
+final class RunnerMain {
+    private static final Path ROOT = Path.of("").toAbsolutePath();
+    private static final Path LOGS = ROOT.resolve("target/test-logs");
+    private static final Duration CLASS_LIMIT = Duration.ofMinutes(Tier.of(20, 60));
+    private static final long BYTES_PER_JOB = 3L << 30;
+
+    private RunnerMain() {
+    }
+
+    /// The argument is a regular expression, which selects the classes in whose [Job#name] it is found.
+    static void main(String[] arguments) throws IOException, InterruptedException, ExecutionException {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> ProcessHandle.current().descendants()
+                .forEach(ProcessHandle::destroyForcibly)));
+        Files.createDirectories(LOGS);
+        // The first modules have the shortest classes, which keep all cores busy until the end.
+        List<BuiltModule> modules = new ArrayList<>(BuiltModule.allIn(ROOT).reversed());
+        modules.retainAll(select(modules, arguments[0]).stream().map(Job::module).toList());
+        if (modules.isEmpty()) {
+            System.err.println("no test class matches '" + arguments[0] + "'; the names have the form lease/ClientTest");
+            System.exit(2);
+        }
+        List<Job> jobs = select(AotCache.provide(modules, ROOT.resolve("target/tests.aot")), arguments[0]);
+        Report report = new Report(LOGS, IO::println);
+        new JobQueue(jobs, RunnerMain::options, CLASS_LIMIT, report).run(Integer.getInteger("leasehold.test.jobs", jobsAtOnce()));
+        Files.write(LOGS.resolve("summary.txt"), report.summary(), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        Files.write(LOGS.resolve("slow-classes.txt"), report.slowClasses());
+        System.exit(report.isSuccess() ? 0 : 1);
+    }
+
+    private static List<Job> select(List<BuiltModule> modules, String expression) throws IOException {
+        Predicate<String> isSelected = Pattern.compile(expression).asPredicate();
+        List<String> slow = Files.readAllLines(ROOT.resolve("verification/runner/slow-classes.txt"));
+        List<Job> jobs = new ArrayList<>();
+        for (BuiltModule module : modules) {
+            module.jobs().stream().filter(job -> isSelected.test(job.name())).forEach(jobs::add);
+        }
+        jobs.sort(Comparator.comparingInt(job -> slow.contains(job.name()) ? slow.indexOf(job.name()) : slow.size()));
+        return jobs;
+    }
+
+    /// At small counts a class waits for about half of its time.
+    private static int jobsAtOnce() {
+        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+        return Math.clamp(system.getTotalMemorySize() / BYTES_PER_JOB, 1, system.getAvailableProcessors() * Tier.of(2, 1));
+    }
+
+    private static List<String> options(Job job) {
+        List<String> options = new ArrayList<>(List.of("-ea", "-Xmx2g", "--enable-native-access=ALL-UNNAMED", "-Djqwik.database=",
+                "-Djqwik.reporting.onlyfailures=true"));
+        if (Tier.isQuick() && !job.isOptimised()) {
+            options.add("@" + ROOT.resolve(".mvn/quick-tier.args"));
+        }
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream().filter(option -> option.startsWith("-D")).forEach(options::add);
+        return options;
+    }
+}
