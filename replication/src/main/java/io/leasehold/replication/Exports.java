@@ -46,7 +46,7 @@ record Exports(ReplicaAccessPolicy guard, Executor threads) {
         if (slots.isEmpty()) {
             return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Missing("they were destroyed")));
         }
-        Export export = new Export(request.id(), principal, targets, slots, destroyed);
+        Export export = new Export(request.id(), principal, targets, slots, destroyed, proposer.timeouts().exportPause());
         // Once this entry is applied, the replica has all writes that were acknowledged before the request came.
         Command barrier = Command.repeatable(slots.getFirst(), new Operation.Count());
         return CompletableFuture.runAsync(() -> check(export), threads).thenCompose(_ -> proposer.propose(barrier, null, 0))

@@ -122,7 +122,7 @@ public final class ReplicationNode implements DurableNode {
 
         @Override
         public DurableNode start(NodeOptions options, NodeSettings settings, Path data, List<String> members) {
-            return ReplicationNode.start(options, settings, data, members, InstantSource.system(), new SecureRandom());
+            return ReplicationNode.start(options, settings, data, members, InstantSource.system(), new SecureRandom(), null);
         }
 
         @Override
@@ -162,10 +162,10 @@ public final class ReplicationNode implements DurableNode {
     }
 
     private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, InstantSource wallClock,
-            RandomGenerator random) {
+            RandomGenerator random, Timeouts timeouts) {
         tls = settings.tls();
         footprint = new Footprint(options.memoryBytes(), settings.pooledBytes());
-        timeouts = new Timeouts(settings.electionTimeout());
+        this.timeouts = timeouts;
         health = new Health(options.node(), timeouts, options.clock());
         activity = new Activity(options.clock());
         this.options = options;
@@ -192,8 +192,9 @@ public final class ReplicationNode implements DurableNode {
     /// As [DurableNode#start].
     ///
     /// @param random unknown to clients
+    /// @param timeouts those of a test, in place of the ones that follow from `settings`
     static ReplicationNode start(NodeOptions options, NodeSettings settings, Path directory, List<String> members,
-            InstantSource wallClock, RandomGenerator random) {
+            InstantSource wallClock, RandomGenerator random, @Nullable Timeouts timeouts) {
         Preconditions.checkArgument(members.isEmpty() || options.node() < members.size(), "the members %s have no address for node %s",
                 members, options.node());
         Preconditions.checkArgument(!options.unprotected(), "a durable node cannot allow unprotected access, which reaches its replicas");
@@ -207,7 +208,8 @@ public final class ReplicationNode implements DurableNode {
         DataDirectory data = DataDirectory.open(directory, options.node(), random);
         ReplicationNode started;
         try {
-            started = new ReplicationNode(options, settings, data, wallClock, random);
+            started = new ReplicationNode(options, settings, data, wallClock, random,
+                    Objects.requireNonNullElse(timeouts, new Timeouts(settings.electionTimeout())));
         } catch (RuntimeException | Error e) {
             data.close();
             throw e;

@@ -204,7 +204,7 @@ final class ExportTest {
 
     @Test
     void aSnapshotWaitsForAnExport_butNotForOneWhoseReaderIsGone() throws IOException {
-        try (TestCluster cluster = TestCluster.durable(root, 1).memory(128 << 20).startAll()) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).timeouts(ShortTimeouts.ALL).memory(128 << 20).startAll()) {
             Leasehold client = cluster.connect();
             var map = filledMap(client, 1);
             File snapshots = GroupFiles.snapshots(GroupFiles.of(cluster.node(0).directory(), 1)).toFile();

@@ -70,7 +70,7 @@ final class ExportTimeTest {
         AtomicReference<Duration> error = new AtomicReference<>(Duration.ofDays(1));
         try (Spool spool = new Spool(root)) {
             try (DurableNode node = ReplicationNode.start(usual.withDevice(usual.device().withAddress("127.0.0.1", Ports.unused())),
-                            NodeSettings.DEFAULTS, data, List.of(), () -> Instant.now().plus(error.get()), new SecureRandom());
+                            NodeSettings.DEFAULTS, data, List.of(), () -> Instant.now().plus(error.get()), new SecureRandom(), null);
                     Leasehold client = Leasehold.connect(node.node().address().toString())) {
                 var map = client.map("map", Codec.INT, Codec.INT).timeout(TestCluster.LONG).replicas(1).open();
                 map.put(1, 1, HOUR);

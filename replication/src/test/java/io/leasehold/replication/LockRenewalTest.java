@@ -3,14 +3,11 @@ package io.leasehold.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.LeaseExpiredException;
-import io.leasehold.lease.MemoryNode;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
-import io.leasehold.testsupport.Ports;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,21 +21,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
 final class LockRenewalTest {
-    private final String address = "127.0.0.1:" + Ports.unused();
-
     @TempDir
     Path directory;
 
-    private AutoCloseable startNode(boolean isDurable) {
-        return isDurable ? DurableNode.start(BusyApplication.at(address, 0), directory, List.of(address))
-                : MemoryNode.start(BusyApplication.at(address, 0));
+    private TestCluster startNode(boolean isDurable) {
+        return (isDurable ? TestCluster.durable(directory, 1).timeouts(ShortTimeouts.ALL) : TestCluster.inMemory(1)).startAll();
     }
 
     @ParameterizedTest(name = "replicated: {0}")
     @ValueSource(booleans = {true, false})
     void noRenewalOutlivesAnInterruptedAcquisitionOrAQuickRelease(boolean isDurable) throws Exception {
-        try (AutoCloseable _ = startNode(isDurable); Leasehold client = BusyApplication.connect(address);
-                Leasehold rival = BusyApplication.connect(address)) {
+        try (TestCluster node = startNode(isDurable); Leasehold client = BusyApplication.connect(node.list());
+                Leasehold rival = BusyApplication.connect(node.list())) {
             RemoteLock lock = client.lock("lock");
             lock.lock();
             lock.unlock();
@@ -67,8 +61,8 @@ final class LockRenewalTest {
     @ParameterizedTest(name = "replicated: {0}")
     @ValueSource(booleans = {true, false})
     void theHoldAfterOneThatTheNodeEndedIsRenewed(boolean isDurable) throws Exception {
-        try (AutoCloseable _ = startNode(isDurable); Leasehold client = BusyApplication.connect(address);
-                Leasehold rival = BusyApplication.connect(address)) {
+        try (TestCluster node = startNode(isDurable); Leasehold client = BusyApplication.connect(node.list());
+                Leasehold rival = BusyApplication.connect(node.list())) {
             RemoteLock lock = client.lock("lock");
             lock.lock();
             RemoteLock.destroy(rival.session(), "lock");
@@ -78,7 +72,8 @@ final class LockRenewalTest {
 
             lock.lock();
 
-            assertThat(rival.lock("lock").tryLock(6, TimeUnit.SECONDS)).isFalse();
+            // That outlasts the term, which is 3 s without replicas.
+            assertThat(rival.lock("lock").tryLock(4, TimeUnit.SECONDS)).isFalse();
             assertThat(lock.whenLost()).isNotDone();
             lock.unlock();
         }

@@ -190,7 +190,7 @@ final class RestoreUnderClientsTest {
 
     @Test
     void aLockHasOneHolder_andItsTokensGrow() throws IOException {
-        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).timeouts(ShortTimeouts.ALL).startAll()) {
             RemoteLock rival = cluster.connect().lock("report");
             assertThat(rival.tryLock()).isTrue();
             rival.unlock();

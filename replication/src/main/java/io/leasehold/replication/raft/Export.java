@@ -28,8 +28,7 @@ public final class Export {
     private static final int PAGE_BYTES = 512 << 10;
     /// A wait counts polls instead of reading a clock, so a pause of the process counts as one.
     private static final Duration POLL = Duration.ofMillis(100);
-    /// The reader may pause for 10 s, and earns 4 s with each page.
-    private static final int POLLS_MAX = 100;
+    /// With each page, the reader earns back 4 s of the time that it may pause.
     private static final int POLLS_PER_PAGE = 40;
     private static final Duration PAGE_WAIT = Duration.ofSeconds(1);
     private static final long TAKEN = -1;
@@ -39,21 +38,26 @@ public final class Export {
     private final Set<AccessPolicy.Target> targets;
     private final List<Integer> slots;
     private final List<Integer> destroyed;
+    private final long pollsMax;
     private final BlockingQueue<byte[]> pages = new SynchronousQueue<>();
     /// The number of the next page; [#TAKEN] while a request waits for it.
     private final AtomicLong next = new AtomicLong();
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
     private volatile boolean isOver;
-    private int pollsLeft = POLLS_MAX;
+    private long pollsLeft;
 
     /// @param targets what the policy calls the structures in `slots`
     /// @param destroyed further slots that the reader has asked for
-    public Export(long id, String principal, Set<AccessPolicy.Target> targets, List<Integer> slots, List<Integer> destroyed) {
+    /// @param pause how long the reader may pause
+    public Export(long id, String principal, Set<AccessPolicy.Target> targets, List<Integer> slots, List<Integer> destroyed,
+            Duration pause) {
         this.id = id;
         this.principal = principal;
         this.targets = targets;
         this.slots = slots;
         this.destroyed = destroyed;
+        pollsMax = pause.dividedBy(POLL);
+        pollsLeft = pollsMax;
     }
 
     public String principal() {
@@ -129,7 +133,7 @@ public final class Export {
         } catch (InterruptedException _) {
             throw new CancellationException("the export was interrupted");
         }
-        pollsLeft = Math.min(POLLS_MAX, pollsLeft + POLLS_PER_PAGE);
+        pollsLeft = Math.min(pollsMax, pollsLeft + POLLS_PER_PAGE);
     }
 
     /// Waits briefly for a page; see [io.leasehold.structures.internal.replicated.protocol.Request.Page].

@@ -4,10 +4,17 @@ import com.google.common.collect.Comparators;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import java.time.Duration;
 
-/// The times that follow from a node's election timeout.
+/// The times of a durable node, most of which follow from its election timeout.
 ///
 /// @param election the least silence after which a follower campaigns
-public record Timeouts(Duration election) {
+/// @param lockTerm how long a hold on a lock lasts after a renewal
+/// @param exportPause how long the reader of an export may pause
+public record Timeouts(Duration election, Duration lockTerm, Duration exportPause) {
+    /// The defaults. The term of a lock has room for a call to a silent leader, and for a few elections.
+    public Timeouts(Duration election) {
+        this(election, Comparators.max(Duration.ofMillis(LockRequest.TERM_MILLIS), election.multipliedBy(9)), Duration.ofSeconds(10));
+    }
+
     /// A follower campaigns after this at the latest, and a leader steps down when its majority has been silent as long.
     Duration electionMax() {
         return election.multipliedBy(9).dividedBy(5);
@@ -18,9 +25,8 @@ public record Timeouts(Duration election) {
         return Math.toIntExact(election.toMillis() * 7 / 5);
     }
 
-    /// How long a hold on a lock lasts after a renewal. It has room for a call to a silent leader, and for a few elections.
     public int lockMillis() {
-        return Math.max(LockRequest.TERM_MILLIS, Math.toIntExact(election.toMillis() * 9));
+        return Math.toIntExact(lockTerm.toMillis());
     }
 
     /// How long a node must wait to outlast a hold, whatever the clocks do.

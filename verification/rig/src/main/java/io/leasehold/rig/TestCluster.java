@@ -64,6 +64,7 @@ public final class TestCluster implements Closeable {
     UnaryOperator<NodeSettings.Builder> settings = UnaryOperator.identity();
     @Nullable IntFunction<Jvm> jvms;
     List<String> prefix = List.of();
+    @Nullable Record timeouts;
     @Nullable Path logs;
     @Nullable Path diskLibrary;
 
@@ -98,6 +99,12 @@ public final class TestCluster implements Closeable {
     /// Replaces the options of the nodes with the defaults for so much memory.
     public TestCluster memory(long bytes) {
         return options(_ -> NodeOptions.ofMemory(bytes));
+    }
+
+    /// Gives embedded durable nodes other `Timeouts` than their settings can. The rig cannot name that record of `replication`.
+    public TestCluster timeouts(Record others) {
+        timeouts = others;
+        return this;
     }
 
     /// Changes the policy, the terms, the monotonic clock or the device of embedded nodes.

@@ -215,7 +215,7 @@ public final class TestNode {
             // The API has no way to give a node a wrong clock.
             InstantSource clock = () -> wallClock.instant();
             durable = (DurableNode) Hidden.call("io.leasehold.replication.ReplicationNode", "start", options(), settings, directory(),
-                    members, clock, new SecureRandom());
+                    members, clock, new SecureRandom(), cluster.timeouts);
             embedded = durable.node();
         } else {
             embedded = MemoryNode.start(optionsAt(port.get()), settings);
