@@ -3,6 +3,10 @@ package io.leasehold.structures;
 import io.leasehold.rig.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -12,25 +16,33 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guava's suites on structures with three replicas.
+///
+/// Many tests run at once, each thread on a structure of its own, so that their writes share the entries and syncs of the logs.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ReplicatedSuitesTest {
+    private final ExecutorService threads = Executors.newFixedThreadPool(24);
     private TestCluster cluster;
     private Leasehold client;
 
     @BeforeAll
     void start(@TempDir Path root) {
-        cluster = TestCluster.durable(root, 3).startAll();
+        cluster = TestCluster.durable(root, 3).memory(256 << 20).startAll();
         client = cluster.connect();
     }
 
     @AfterAll
     void close() {
+        threads.shutdownNow();
         cluster.close();
     }
 
+    private static <T> Supplier<T> onePerThread(String name, Function<String, T> open) {
+        return ThreadLocal.withInitial(() -> open.apply(name + Thread.currentThread().threadId()))::get;
+    }
+
     private List<DynamicNode> map(String name, UnaryOperator<MapBuilder<String, String>> settings) {
-        return GuavaSuites.of(RemoteHashMapGuavaTest.suite(name,
-                settings.apply(client.map(name, Codec.UTF_8, Codec.UTF_8).timeout(TestCluster.LONG).replicas(3)).open()));
+        return GuavaSuites.startedOn(threads, RemoteHashMapGuavaTest.suiteOn(name, onePerThread(name,
+                own -> settings.apply(client.map(own, Codec.UTF_8, Codec.UTF_8).timeout(TestCluster.LONG).replicas(3)).open())));
     }
 
     @TestFactory
@@ -50,13 +62,16 @@ final class ReplicatedSuitesTest {
 
     @TestFactory
     List<DynamicNode> queue() {
-        return GuavaSuites.of(RemoteQueueGuavaTest.suite("queue",
-                client.queue("queue", Codec.UTF_8).timeout(TestCluster.LONG).capacity(16).replicas(3).open()));
+        return queue("queue", queue -> queue.capacity(16));
+    }
+
+    private List<DynamicNode> queue(String name, UnaryOperator<QueueBuilder<String>> settings) {
+        return GuavaSuites.startedOn(threads, RemoteQueueGuavaTest.suiteOn(name, onePerThread(name,
+                own -> settings.apply(client.queue(own, Codec.UTF_8).timeout(TestCluster.LONG).replicas(3)).open())));
     }
 
     @TestFactory
     List<DynamicNode> acknowledgedQueue() {
-        return GuavaSuites.of(RemoteQueueGuavaTest.suite("acknowledged",
-                client.queue("acknowledged", Codec.UTF_8).timeout(TestCluster.LONG).acknowledged(TestCluster.LONG).replicas(3).open()));
+        return queue("acknowledged", queue -> queue.acknowledged(TestCluster.LONG));
     }
 }

@@ -1,8 +1,11 @@
 package io.leasehold.structures;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import junit.framework.Test;
 import junit.framework.TestCase;
@@ -30,6 +33,16 @@ final class GuavaSuites {
             }
         }
         return nodes;
+    }
+
+    /// The tests of `suite`, which all start on `threads` now. Each node waits for its own.
+    static List<DynamicNode> startedOn(ExecutorService threads, TestSuite suite) {
+        return Collections.list(suite.tests()).stream().map(test -> {
+            if (test instanceof TestSuite inner) {
+                return DynamicContainer.dynamicContainer(inner.getName(), startedOn(threads, inner));
+            }
+            return DynamicTest.dynamicTest(test.toString(), threads.submit(() -> assertDoesNotThrow(() -> run(test)))::get);
+        }).toList();
     }
 
     /// The number of tests in `suite`: a suite that filtered everything away passes too, and must be noticed.

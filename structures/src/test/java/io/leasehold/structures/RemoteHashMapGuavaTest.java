@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import junit.framework.TestSuite;
 import org.junit.jupiter.api.AfterAll;
@@ -68,9 +69,14 @@ class RemoteHashMapGuavaTest {
     }
 
     static TestSuite suite(String name, ConcurrentMap<String, String> map) {
+        return suiteOn(name, () -> map);
+    }
+
+    static TestSuite suiteOn(String name, Supplier<ConcurrentMap<String, String>> maps) {
         return ConcurrentMapTestSuiteBuilder.using(new TestStringMapGenerator() {
             @Override
             protected Map<String, String> create(Map.Entry<String, String>[] entries) {
+                Map<String, String> map = maps.get();
                 map.clear();
                 Stream.of(entries).forEach(entry -> map.put(entry.getKey(), entry.getValue()));
                 return map;

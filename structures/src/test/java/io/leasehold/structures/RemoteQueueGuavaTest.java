@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.Supplier;
 import junit.framework.TestSuite;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicContainer;
@@ -54,9 +55,14 @@ final class RemoteQueueGuavaTest {
     }
 
     static TestSuite suite(String name, Queue<String> queue) {
+        return suiteOn(name, () -> queue);
+    }
+
+    static TestSuite suiteOn(String name, Supplier<Queue<String>> queues) {
         return QueueTestSuiteBuilder.using(new TestStringQueueGenerator() {
             @Override
             protected Queue<String> create(String[] elements) {
+                Queue<String> queue = queues.get();
                 queue.clear();
                 queue.addAll(List.of(elements));
                 return queue;

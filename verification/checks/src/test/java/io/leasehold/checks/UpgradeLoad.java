@@ -17,6 +17,7 @@ import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.Subscription;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Tier;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -30,11 +31,11 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// One of several clients that write to the same replicated structures without a pause, and account for each operation. No operation
-/// may fail.
+/// One of several clients that write to the same replicated structures all the time, and account for each operation. No operation may fail.
 ///
 /// This class also runs on 0.3.0, so it may use only its API.
 final class UpgradeLoad implements AutoCloseable {
@@ -45,6 +46,8 @@ final class UpgradeLoad implements AutoCloseable {
     private static final int REPLICAS = 3;
     private static final int KEYS = 6;
     private static final int OPERATIONS_PER_ADVANCE = 2 * KEYS;
+    /// How long a worker that has reached its goal rests between operations. At full speed the load starves a node that starts.
+    private static final Duration REST = Duration.ofMillis(Tier.of(150, 0));
     private static final Codec<List<Long>> NUMBERS = Codec.listOf(Codec.LONG);
 
     private final Leasehold client;
@@ -70,7 +73,7 @@ final class UpgradeLoad implements AutoCloseable {
         void run(long number) throws InterruptedException;
     }
 
-    private record Worker(Thread thread, AtomicLong completed) {
+    private record Worker(Thread thread, AtomicLong completed, AtomicLong goal) {
     }
 
     /// The values of each key count up from 0.
@@ -150,16 +153,19 @@ final class UpgradeLoad implements AutoCloseable {
 
     private void repeat(Operation operation) {
         AtomicLong completed = new AtomicLong();
+        AtomicLong goal = new AtomicLong();
         workers.add(new Worker(Thread.ofPlatform().daemon().uncaughtExceptionHandler((_, e) -> failures.add(e)).start(() -> {
             try {
                 while (!isStopped) {
                     operation.run(completed.get());
-                    completed.incrementAndGet();
+                    if (completed.incrementAndGet() >= goal.get()) {
+                        LockSupport.parkNanos(REST.toNanos());
+                    }
                 }
             } catch (InterruptedException e) {
                 failures.add(e);
             }
-        }), completed));
+        }), completed, goal));
     }
 
     private long own(long number) {
@@ -215,9 +221,9 @@ final class UpgradeLoad implements AutoCloseable {
     }
 
     private void advance() {
+        workers.forEach(worker -> worker.goal().set(worker.completed().get() + OPERATIONS_PER_ADVANCE));
         for (Worker worker : workers) {
-            long goal = worker.completed().get() + OPERATIONS_PER_ADVANCE;
-            Await.until(TIMEOUT, "the load advances", () -> worker.completed().get() >= goal || !failures.isEmpty());
+            Await.until(TIMEOUT, "the load advances", () -> worker.completed().get() >= worker.goal().get() || !failures.isEmpty());
         }
     }
 
