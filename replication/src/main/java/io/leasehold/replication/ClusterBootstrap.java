@@ -30,6 +30,8 @@ import java.util.stream.IntStream;
 final class ClusterBootstrap {
     private static final System.Logger LOG = System.getLogger(ClusterBootstrap.class.getName());
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    /// A migration cannot be undone, and a new JVM on busy cores needs seconds for its first connection.
+    private static final Duration MIGRATION_TIMEOUT = Duration.ofSeconds(10);
 
     private final DataDirectory data;
     private final ClusterClient client;
@@ -48,13 +50,13 @@ final class ClusterBootstrap {
     /// The ids of the clusters of the other listed nodes that respond, by their addresses; 0 for a node that knows of none.
     private Map<String, Long> clusters() {
         Map<String, Long> found = new LinkedHashMap<>();
-        askOthers().forEach((node, status) -> status.join().ifPresent(said -> found.put(listed.get(node), said.cluster())));
+        askOthers(TIMEOUT).forEach((node, status) -> status.join().ifPresent(said -> found.put(listed.get(node), said.cluster())));
         return found;
     }
 
-    private Map<Integer, CompletableFuture<Optional<NodeAnswer.Status>>> askOthers() {
+    private Map<Integer, CompletableFuture<Optional<NodeAnswer.Status>>> askOthers(Duration timeout) {
         return Maps.toMap(IntStream.range(0, listed.size()).filter(node -> node != data.identity().node()).iterator(),
-                node -> CompletableFuture.supplyAsync(() -> client.peers().describe(node, TIMEOUT),
+                node -> CompletableFuture.supplyAsync(() -> client.peers().describe(node, timeout),
                         Threads.upkeep("leasehold-admission")::start));
     }
 
@@ -65,7 +67,7 @@ final class ClusterBootstrap {
         Peers peers = client.peers();
         if (peers.cluster() == 0 && cluster != 0) {
             CompletableFuture<Void> named = new CompletableFuture<>();
-            CompletableFuture<?>[] asked = askOthers().values().stream().map(status -> status.thenAccept(response -> response
+            CompletableFuture<?>[] asked = askOthers(TIMEOUT).values().stream().map(status -> status.thenAccept(response -> response
                     .filter(said -> said.cluster() == cluster || said.layout().cluster() == cluster).ifPresent(_ -> {
                         peers.bindTo(cluster);
                         named.complete(null);
@@ -89,8 +91,13 @@ final class ClusterBootstrap {
     /// Refuses to go on beside a member that this release no longer speaks to. One that returns later stops at the first entry that it
     /// cannot read.
     void requireNoOldMember() {
-        for (int node = 0; node < listed.size(); node++) {
-            if (node != data.identity().node() && HealthProbe.areUnknownTo(client.peers(), node, TIMEOUT)) {
+        requireNoOldMember(MIGRATION_TIMEOUT);
+    }
+
+    private void requireNoOldMember(Duration timeout) {
+        // Only the question for the status waits that long for a connection.
+        for (int node : Maps.filterValues(askOthers(timeout), status -> status.join().isPresent()).keySet()) {
+            if (HealthProbe.areUnknownTo(client.peers(), node, timeout)) {
                 throw refusal("node " + node + " runs 0.2.0, and this release works only beside 0.3.0 or later. Upgrade all members to"
                         + " 0.3.0 first, or stop all of them before you start one with this release");
             }
@@ -120,7 +127,7 @@ final class ClusterBootstrap {
         client.peers().bindTo(0);
         Map<String, Long> others = clusters();
         if (!others.isEmpty()) {
-            requireNoOldMember();
+            requireNoOldMember(TIMEOUT);
         }
         Multiset<Long> ids = Multisets.copyHighestCountFirst(HashMultiset.create(Collections2.filter(others.values(), id -> id != 0)));
         if (!ids.isEmpty()) {

@@ -243,6 +243,8 @@ final class CrossVersionTest {
             assertThatThrownBy(() -> replicateLocks(nodes, released, false)).hasMessageContaining("are of 0.2.0");
 
             nodes.stop(0);
+            // A slow member must not count as stopped.
+            nodes.node(1).child().pause(Duration.ofSeconds(4));
             Child refusing = nodes.logsIn(directory).node(0).release(CURRENT.classPath()).launch();
             assertThat(refusing.process().waitFor()).as(refusing::log).isOne();
             assertThat(refusing.log()).contains("node 1 runs 0.2.0", "0.3.0 first, or stop all");
