@@ -1,6 +1,7 @@
 package io.leasehold.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.leasehold.testsupport.Jvm;
@@ -57,14 +58,14 @@ final class JobQueueTest {
     static final class Fails {
         @Test
         void test() {
-            throw new AssertionError("wrong sum");
+            fail("wrong sum");
         }
     }
 
     static final class FailsToSetUp {
         @BeforeAll
         static void setUp() {
-            throw new IllegalStateException("no cluster");
+            fail("no cluster");
         }
 
         @Test
