@@ -1,32 +1,36 @@
 package io.leasehold.trials;
 
+import com.google.common.base.Splitter;
 import io.leasehold.testkit.history.Operation;
-import io.leasehold.trials.Note.Event;
-import java.io.DataInputStream;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.ArrayList;
-import java.util.Arrays;
+import io.leasehold.trials.driver.CallHistory;
+import io.leasehold.trials.driver.CallState;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /// What one client process has noted, as operations; kept by the parent. Thread-safe.
 final class Diary {
+    /// The line that says that a thread has begun to work, or goes on with a new session.
+    static final String WORKS = "works";
+    /// The line that says that all threads have ended, and everything is closed.
+    static final String RESTS = "rests";
+
     private final int client;
     private final Disturbances disturbances;
-    private final List<Operation> operations = new ArrayList<>();
-    private final @Nullable Note[] underWay = new Note[Labour.THREADS];
     /// When each thread has begun to wait for its next answer.
-    private final @Nullable Note[] waits = new Note[Labour.THREADS];
+    private final Map<Integer, Wait> waits = new HashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
-    private long answers;
+    private CallHistory history = new CallHistory(System::nanoTime, _ -> { });
     private long longestStallNanos;
     private boolean works;
     private boolean rests = true;
+
+    private record Wait(long nanos, long withheldNanos) {
+    }
 
     /// @param disturbances of this client and of its node, for which a stall is not counted
     Diary(int client, Disturbances disturbances) {
@@ -40,67 +44,43 @@ final class Diary {
         rests = false;
     }
 
-    /// Reads until the pipe ends, with its writer.
-    void read(InputStream pipe) {
-        try (DataInputStream in = new DataInputStream(pipe)) {
-            while (true) {
-                take(Note.readFrom(in));
-            }
-        } catch (EOFException e) {
-            closed.countDown();
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException("client " + client + " cannot be heard", e);
-        }
+    /// The line for a call.
+    ///
+    /// @param withheldNanos for how long the host had kept the client's threads from running until then
+    static String line(CallState state, long withheldNanos) {
+        return String.join(" ", Long.toString(withheldNanos), state.line());
     }
 
-    private synchronized void take(Note note) {
-        int thread = note.thread();
-        switch (note.event()) {
+    /// Reads until the pipe ends, with its writer.
+    void read(Stream<String> pipe) {
+        pipe.forEach(this::take);
+        closed.countDown();
+    }
+
+    private synchronized void take(String line) {
+        List<String> parts = Splitter.on(' ').limit(2).splitToList(line);
+        switch (line) {
             case RESTS -> {
                 works = false;
                 rests = true;
-                Arrays.fill(waits, null);
+                waits.clear();
             }
             case WORKS -> works = true;
-            case CALLED -> {
-                // Across failures and new sessions: to the user it is one wait.
-                waits[thread] = waits[thread] == null ? note : waits[thread];
-                Note before = underWay[thread];
-                underWay[thread] = before == null ? note : corrected(before, note);
-            }
-            default -> ended(note);
+            default -> take(CallState.parse(parts.getLast()), Long.parseLong(parts.getFirst()));
         }
     }
 
-    private static Note corrected(Note before, Note note) {
-        return new Note(Event.CALLED, before.thread(), before.kind(), before.object(), note.argument(), note.second(),
-                Operation.NONE, before.nanos(), before.withheldNanos());
-    }
-
-    private void ended(Note end) {
-        Note call = underWay[end.thread()];
-        underWay[end.thread()] = null;
-        if (call == null) {
-            throw new IllegalStateException("client " + client + " ended what it had not begun: " + end);
-        }
-        if (end.event() == Event.REFUSED) {
-            return;
-        }
-        boolean isAnswer = end.event() == Event.ANSWERED;
-        operations.add(operation(call, end.result(), isAnswer ? end.nanos() : Long.MAX_VALUE));
-        if (isAnswer) {
-            answers++;
-            Note begin = Objects.requireNonNull(waits[end.thread()]);
-            waits[end.thread()] = null;
-            long withheld = end.withheldNanos() - begin.withheldNanos();
-            long stall = disturbances.undisturbed(client, begin.nanos(), end.nanos()) - withheld;
+    private void take(CallState state, long withheldNanos) {
+        history.add(state);
+        Operation call = state.call();
+        if (call.isPending()) {
+            // Across failures and new sessions: to the user it is one wait.
+            waits.putIfAbsent(call.client(), new Wait(call.invokedNanos(), withheldNanos));
+        } else {
+            Wait begin = Objects.requireNonNull(waits.remove(call.client()), "a client ended what it had not begun");
+            long stall = disturbances.undisturbed(client, begin.nanos(), call.returnedNanos()) - (withheldNanos - begin.withheldNanos());
             longestStallNanos = Math.max(longestStallNanos, stall / Math.max(1, disturbances.struck()));
         }
-    }
-
-    private Operation operation(Note call, long result, long returnedNanos) {
-        return new Operation(client, call.kind(), Long.toString(call.object()), call.argument(), call.second(), result,
-                call.nanos(), returnedNanos);
     }
 
     /// Waits until the process's pipe is empty; it has ended.
@@ -120,14 +100,9 @@ final class Diary {
         return works;
     }
 
-    /// How many operations were answered.
-    synchronized long answers() {
-        return answers;
-    }
-
     /// Whether no thread waits for an answer since before `nanos`.
     synchronized boolean hasGoneOnSince(long nanos) {
-        return Arrays.stream(waits).allMatch(wait -> wait == null || wait.nanos() - nanos >= 0);
+        return waits.values().stream().allMatch(wait -> wait.nanos() - nanos >= 0);
     }
 
     /// The longest time without an answer in which neither this client nor the node was disturbed, for each who was struck meanwhile.
@@ -137,14 +112,8 @@ final class Diary {
 
     /// Takes out all operations; those under way never return if the client has ended.
     synchronized List<Operation> takeOperations() {
-        List<Operation> taken = new ArrayList<>(operations);
-        for (Note call : underWay) {
-            if (call != null) {
-                taken.add(operation(call, Operation.NONE, Long.MAX_VALUE));
-            }
-        }
-        operations.clear();
-        Arrays.fill(underWay, null);
+        List<Operation> taken = history.operations();
+        history = new CallHistory(System::nanoTime, _ -> { });
         return taken;
     }
 }

@@ -1,5 +1,9 @@
 package io.leasehold.trials;
 
+import static io.leasehold.trials.Labour.FIFO;
+import static io.leasehold.trials.Labour.JOBS;
+
+import com.google.common.collect.Lists;
 import io.leasehold.structures.Delivery;
 import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.History;
@@ -19,8 +23,6 @@ import java.util.stream.Collectors;
 /// Whether what the clients were told is true: reads what is left when they have ended, and compares.
 final class Judge {
     private static final long NONE = Operation.NONE;
-    private static final String FIFO = Long.toString(Note.FIFO);
-    private static final String JOBS = Long.toString(Note.JOBS);
     private static final int KEYS_AT_ONCE = 64;
 
     private final List<Operation> operations;
@@ -36,8 +38,7 @@ final class Judge {
         History.Log log = history.log(Integer.MAX_VALUE);
         List<Long> keys = operations.stream().map(Operation::object).distinct().filter(name -> !name.equals(FIFO) && !name.equals(JOBS))
                 .map(Long::valueOf).toList();
-        for (int from = 0; from < keys.size(); from += KEYS_AT_ONCE) {
-            List<Long> some = keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE));
+        for (List<Long> some : Lists.partition(keys, KEYS_AT_ONCE)) {
             long invoked = log.now();
             Map<Long, Long> found = tools.map().getAll(some);
             some.forEach(key -> log.returned(Kind.GET, Long.toString(key), NONE, NONE, found.getOrDefault(key, NONE), invoked));
@@ -84,14 +85,15 @@ final class Judge {
         Map<String, List<Operation>> byObject = operations.stream().collect(Collectors.groupingBy(Operation::object));
         for (Map.Entry<String, List<Operation>> entry : byObject.entrySet()) {
             String object = entry.getKey();
-            if (!object.equals(JOBS)) {
-                wrong += holds(complaint, () -> {
-                    if (object.equals(FIFO)) {
-                        FifoQueue.check(entry.getValue());
-                    } else {
-                        Linearizability.check(entry.getValue(), Specification.MAP_ENTRY);
-                    }
-                }) ? 0 : 1;
+            try {
+                if (object.equals(FIFO)) {
+                    FifoQueue.check(entry.getValue());
+                } else if (!object.equals(JOBS)) {
+                    Linearizability.check(entry.getValue(), Specification.MAP_ENTRY);
+                }
+            } catch (AssertionError e) {
+                complaint.accept(e.getMessage());
+                wrong++;
             }
         }
         Set<Long> put = new HashSet<>();
@@ -108,15 +110,5 @@ final class Judge {
             complaint.accept("jobs that were put and are lost: " + missing.stream().limit(10).toList() + ", in all " + missing.size());
         }
         return wrong + missing.size();
-    }
-
-    private static boolean holds(Consumer<String> complaint, Runnable check) {
-        try {
-            check.run();
-            return true;
-        } catch (AssertionError e) {
-            complaint.accept(e.getMessage());
-            return false;
-        }
     }
 }

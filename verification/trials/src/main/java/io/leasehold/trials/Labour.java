@@ -1,5 +1,6 @@
 package io.leasehold.trials;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Delivery;
@@ -7,11 +8,13 @@ import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Operation.Kind;
+import io.leasehold.trials.driver.CallHistory;
+import io.leasehold.trials.driver.TrialProcess;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +22,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// When the session has ended, since this process was stopped for too long or the node is gone, the client connects a new one.
 final class Labour {
-    static final int THREADS = 2;
+    /// The queue whose elements are taken at once.
+    static final String FIFO = "fifo";
+    /// The queue whose elements are acknowledged.
+    static final String JOBS = "jobs";
+    private static final int THREADS = 2;
     private static final long NONE = Operation.NONE;
     private static final List<Kind> MAP_KINDS = List.of(Kind.GET, Kind.PUT, Kind.SET, Kind.PUT_IF_ABSENT, Kind.REMOVE, Kind.REMOVE_IF,
             Kind.REPLACE, Kind.REPLACE_IF, Kind.COMPUTE);
@@ -31,30 +38,28 @@ final class Labour {
     /// Longer than it takes to strike.
     private static final long HURRY_NANOS = 100_000_000;
 
-    private final Notebook notebook;
+    private final CallHistory history;
     private final Link link;
     private final String node;
     private final int bout;
-    private final long firstValue;
     private final Fault fault;
     private final List<Thread> threads = new ArrayList<>();
     private @Nullable Tools tools;
     private volatile boolean isEnding;
     private volatile long hurriesUntilNanos = System.nanoTime();
 
-    /// @param firstValue values from there on are this client's own
-    Labour(Notebook notebook, Link link, String node, int bout, long firstValue, Fault fault) {
-        this.notebook = notebook;
+    Labour(CallHistory history, Link link, String node, int bout, Fault fault) {
+        this.history = history;
         this.link = link;
         this.node = node;
         this.bout = bout;
-        this.firstValue = firstValue;
         this.fault = fault;
     }
 
-    void begin() {
+    /// @param process a number that no other process of the torture has
+    void begin(int process) {
         for (int i = 0; i < THREADS; i++) {
-            int thread = i;
+            int thread = process * THREADS + i;
             threads.add(Thread.ofPlatform().name("labour-" + i).start(() -> work(thread)));
         }
     }
@@ -66,28 +71,26 @@ final class Labour {
     }
 
     /// Returns when all threads have ended and everything is closed.
-    void end() throws InterruptedException {
+    void end() {
         isEnding = true;
         threads.forEach(LockSupport::unpark);
-        for (Thread thread : threads) {
-            thread.join();
-        }
+        threads.forEach(Uninterruptibles::joinUninterruptibly);
         if (tools != null) {
             tools.close();
         }
-        notebook.rests();
+        TrialProcess.tellParent(Diary.RESTS);
     }
 
     private void work(int thread) {
-        Random random = new Random(firstValue + thread);
+        Random random = new Random(thread);
         Tools mine = null;
-        for (long value = firstValue + thread; !isEnding; value += THREADS) {
+        while (!isEnding) {
             try {
                 if (mine == null) {
                     mine = open();
-                    notebook.works(thread);
+                    TrialProcess.tellParent(Diary.WORKS);
                 }
-                operate(mine, thread, random, value);
+                operate(mine, thread, random);
             } catch (LeaseException | IllegalStateException e) {
                 mine = mine == null || mine.work() ? mine : giveUp(mine);
             }
@@ -112,24 +115,21 @@ final class Labour {
         return null;
     }
 
-    private void operate(Tools mine, int thread, Random random, long value) {
+    private void operate(Tools mine, int thread, Random random) {
         switch (random.nextInt(6)) {
-            case 0 -> enqueue(mine.fifo(), thread, Note.FIFO, value);
-            case 1 -> noted(notebook.call(thread, Kind.DEQUEUE, Note.FIFO, NONE, NONE), () -> orNone(mine.fifo().poll()));
-            case 2 -> enqueue(mine.jobs(), thread, Note.JOBS, value);
+            case 0 -> enqueue(mine.fifo(), thread, FIFO);
+            case 1 -> history.call(thread, Kind.DEQUEUE, FIFO, _ -> orNone(mine.fifo().poll()));
+            case 2 -> enqueue(mine.jobs(), thread, JOBS);
             case 3 -> doJob(mine.jobs(), thread);
-            default -> operate(mine.map(), thread, random, value);
+            default -> operate(mine.map(), thread, random);
         }
     }
 
-    private void enqueue(RemoteQueue<Long> queue, int thread, long name, long value) {
-        Notebook.Page page = notebook.call(thread, Kind.ENQUEUE, name, value, NONE);
-        if (fault == Fault.EARLY_ACKNOWLEDGEMENT) {
-            page.answered(1);
-            queue.add(value);
-        } else {
-            noted(page, () -> queue.add(value) ? 1L : 0);
-        }
+    private void enqueue(RemoteQueue<Long> queue, int thread, String name) {
+        List<Long> late = new ArrayList<>();
+        Collection<Long> target = fault == Fault.EARLY_ACKNOWLEDGEMENT ? late : queue;
+        history.call(thread, Kind.ENQUEUE, name, call -> target.add(call.argument()) ? 1 : 0);
+        late.forEach(queue::add);
     }
 
     /// The note of a job names it before it is acknowledged: if this process dies now, it may be done or come back.
@@ -141,52 +141,32 @@ final class Labour {
             throw new AssertionError("nobody interrupts this thread", e);
         }
         if (job != null) {
-            noted(notebook.call(thread, Kind.DEQUEUE, Note.JOBS, job.value(), NONE), () -> job.acknowledge() ? job.value() : NONE);
+            history.call(thread, Kind.DEQUEUE, JOBS, call -> {
+                history.amend(call, job.value(), NONE);
+                return job.acknowledge() ? job.value() : NONE;
+            });
         }
     }
 
-    private void operate(RemoteHashMap<Long, Long> map, int thread, Random random, long value) {
+    private void operate(RemoteHashMap<Long, Long> map, int thread, Random random) {
         long key = System.nanoTime() / NEXT_KEY_NANOS + random.nextInt(KEYS_AT_ONCE);
         Kind kind = MAP_KINDS.get(random.nextInt(MAP_KINDS.size()));
         // What the key held a moment ago, so that conditional operations have a chance.
-        long expected = kind == Kind.REMOVE_IF || kind == Kind.REPLACE_IF
-                ? noted(notebook.call(thread, Kind.GET, key, NONE, NONE), () -> orNone(map.get(key))) : value;
-        Notebook.Page page = notebook.call(thread, kind, key, expected, value);
-        noted(page, () -> switch (kind) {
-            case GET -> orNone(map.get(key));
-            case PUT -> orNone(map.put(key, value));
-            case SET -> {
-                map.set(key, value);
-                yield NONE;
-            }
-            case PUT_IF_ABSENT -> orNone(map.putIfAbsent(key, value));
-            case REMOVE -> orNone(map.remove(key));
-            case REMOVE_IF -> map.remove(key, expected) ? 1L : 0;
-            case REPLACE -> orNone(map.replace(key, value));
-            case REPLACE_IF -> map.replace(key, expected, value) ? 1L : 0;
-            case COMPUTE -> orNone(map.compute(key, (_, present) -> {
-                Long made = value % 5 == 0 ? null : (Long) value;
-                page.called(orNone(present), orNone(made));
+        if (kind == Kind.REMOVE_IF || kind == Kind.REPLACE_IF) {
+            history.call(thread, Kind.GET, Long.toString(key), CallHistory.on(map, key));
+        }
+        history.call(thread, kind, Long.toString(key), switch (kind) {
+            case SET -> call -> {
+                map.set(key, call.argument());
+                return NONE;
+            };
+            case COMPUTE -> call -> orNone(map.compute(key, (_, present) -> {
+                Long made = call.argument() % 5 == 0 ? null : (Long) call.argument();
+                history.amend(call, orNone(present), orNone(made));
                 return made;
             }));
-            default -> throw new AssertionError(kind);
+            default -> CallHistory.on(map, key);
         });
-    }
-
-    private static long noted(Notebook.Page page, Callable<Long> operation) {
-        try {
-            long result = operation.call();
-            page.answered(result);
-            return result;
-        } catch (LeaseException e) {
-            page.failed(e.effect() == LeaseException.Effect.UNKNOWN);
-            throw e;
-        } catch (RuntimeException e) {
-            page.failed(true);
-            throw e;
-        } catch (Exception e) {
-            throw new AssertionError("no operation throws it", e);
-        }
     }
 
     private static long orNone(@Nullable Long value) {

@@ -26,11 +26,9 @@ final class Member implements AutoCloseable {
     }
 
     private Child start() throws IOException {
-        // Values say whose they are, and no two processes have the same.
-        long firstValue = (long) number << 48 | (long) processes++ << 32;
-        Child started = Child.start(TrialClientMain.class, link, firstValue, fault);
+        Child started = Child.start(TrialClientMain.class, link, processes++ * Torture.CLIENTS_MAX + number, fault);
         Diary mine = diary;
-        Thread.ofVirtual().name("diary of " + number).start(() -> mine.read(started.process().getInputStream()));
+        Thread.ofVirtual().name("diary of " + number).start(() -> mine.read(started.output().lines()));
         return started;
     }
 

@@ -27,6 +27,7 @@ final class Torture implements AutoCloseable {
     private static final Duration SESSION_TERM = Duration.ofSeconds(1);
     static final int ROUNDS_A_BOUT = 50;
     static final int CLIENTS_MIN = 4;
+    static final int CLIENTS_MAX = 100;
     private static final int SURVIVORS_MIN = 2;
     /// So many are struck before all survivors have gone on, at most: the second may have taken over from the first.
     private static final int STRUCK_TOGETHER = 2;
@@ -62,8 +63,8 @@ final class Torture implements AutoCloseable {
             if (rounds < 1) {
                 throw new IllegalArgumentException("rounds " + rounds + " is less than 1");
             }
-            if (clients < CLIENTS_MIN || clients > 100) {
-                throw new IllegalArgumentException("clients " + clients + " is outside " + CLIENTS_MIN + " to 100");
+            if (clients < CLIENTS_MIN || clients > CLIENTS_MAX) {
+                throw new IllegalArgumentException("clients " + clients + " is outside " + CLIENTS_MIN + " to " + CLIENTS_MAX);
             }
         }
     }

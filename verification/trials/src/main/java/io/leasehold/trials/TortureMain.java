@@ -1,11 +1,11 @@
 package io.leasehold.trials;
 
+import io.leasehold.trials.driver.TrialProcess;
 import io.leasehold.trials.replicated.Mutant;
 import io.leasehold.trials.replicated.ReplicatedTorture;
 import io.leasehold.trials.replicated.Report;
 import io.leasehold.trials.replicated.Strike;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -66,7 +66,7 @@ final class TortureMain implements Callable<Integer> {
     }
 
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new TortureMain()).execute(arguments));
+        TrialProcess.runCommand(new TortureMain(), arguments);
     }
 
     @Override
@@ -86,17 +86,11 @@ final class TortureMain implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
         }
-        PrintWriter out = spec.commandLine().getOut();
         long begin = System.nanoTime();
-        try (Torture torture = new Torture(plan, line -> {
-            out.println(line);
-            out.flush();
-        })) {
-            Runtime.getRuntime().addShutdownHook(new Thread(torture::close));
+        try (Torture torture = new Torture(plan, IO::println)) {
             Findings findings = torture.run();
-            out.println();
-            out.println(findings.report((System.nanoTime() - begin) / 1e9));
-            out.flush();
+            IO.println();
+            IO.println(findings.report((System.nanoTime() - begin) / 1e9));
             return findings.complaints().isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
         }
     }
@@ -111,14 +105,9 @@ final class TortureMain implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
         }
-        PrintWriter out = spec.commandLine().getOut();
-        Report report = ReplicatedTorture.run(plan, line -> {
-            out.println(line);
-            out.flush();
-        });
-        out.println();
-        out.println(report);
-        out.flush();
+        Report report = ReplicatedTorture.run(plan, IO::println);
+        IO.println();
+        IO.println(report);
         return report.hasPassed() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 }

@@ -7,10 +7,6 @@ import io.leasehold.rig.Child;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
 import io.leasehold.testsupport.Jvm;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
@@ -29,13 +25,12 @@ public final class TrialNodeMain {
                 .inProcesses(_ -> Child.small(Jvm.of(TrialNodeMain.class)).arguments(List.of("--session-term", sessionTerm))).startAll();
     }
 
-    public static void main(String[] arguments) throws IOException {
+    public static void main(String[] arguments) {
         NodeOptions options = TestNode.optionsIn(arguments);
         Duration sessionTerm = Duration.parse(TestNode.flag(arguments, "--session-term"));
         try (MemoryNode node = MemoryNode.start(options.withTerms(options.maxTerm(), sessionTerm))) {
             System.out.println("leasehold node 0 at " + node.address());
-            BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
+            for (String line = IO.readln(); line != null; line = IO.readln()) {
                 System.out.println(line.equals(FREE_BYTES) ? Long.toString(node.counts().freeBytes()) : inUse(node.counts()));
             }
         }

@@ -3,10 +3,8 @@ package io.leasehold.trials;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.testkit.history.Operation;
-import io.leasehold.trials.Note.Event;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
+import io.leasehold.trials.driver.CallState;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// What clients did is judged when all have said that they rest, and how long they waited by how many were struck.
@@ -16,45 +14,65 @@ final class DiaryTest {
 
     private long nanos = 1000;
 
-    private void hear(Event... events) throws IOException {
-        ByteArrayOutputStream notes = new ByteArrayOutputStream();
-        for (Event event : events) {
-            new Note(event, 0, Operation.Kind.DEQUEUE, Note.FIFO, 0, 0, 0, nanos, 0).writeTo(notes);
-        }
-        diary.read(new ByteArrayInputStream(notes.toByteArray()));
+    private void hear(String... lines) {
+        diary.read(Stream.of(lines));
+    }
+
+    private String call(long id, boolean isVoid, long returnedNanos) {
+        Operation call = new Operation(0, Operation.Kind.DEQUEUE, Labour.FIFO, 0, 0, 0, nanos, returnedNanos);
+        return Diary.line(new CallState(id, isVoid, call), 0);
+    }
+
+    private String called() {
+        return call(0, false, Long.MAX_VALUE);
+    }
+
+    private String answered() {
+        return call(0, false, nanos);
+    }
+
+    @Test
+    void aRefusedCallLeavesTheHistory_oneInDoubtStays_andBothProlongTheStall() {
+        hear(call(1, false, Long.MAX_VALUE), call(1, true, Long.MAX_VALUE));
+        nanos += 100;
+        hear(call(2, false, Long.MAX_VALUE));
+        nanos += 100;
+        hear(called(), answered());
+        assertThat(diary.longestStallNanos()).isEqualTo(200);
+        assertThat(diary.takeOperations()).map(Operation::isPending).containsExactlyInAnyOrder(true, false);
     }
 
     /// Who takes over from one that was struck may be struck as well, and then others wait twice.
     @Test
-    void aStallIsSharedAmongThoseWhoWereStruck() throws IOException {
+    void aStallIsSharedAmongThoseWhoWereStruck() {
         diary.expectWork();
-        hear(Event.WORKS, Event.CALLED);
+        hear(Diary.WORKS, called());
         assertThat(diary.hasGoneOnSince(nanos)).isTrue();
         assertThat(diary.hasGoneOnSince(nanos + 1)).isFalse();
         disturbances.strike();
         disturbances.strike();
         nanos += 600;
-        hear(Event.ANSWERED);
+        hear(answered());
         assertThat(diary.hasGoneOnSince(nanos)).isTrue();
         assertThat(diary.longestStallNanos()).isEqualTo(300);
         disturbances.overcome();
-        hear(Event.CALLED);
+        hear(called());
         nanos += 400;
-        hear(Event.ANSWERED);
+        hear(answered());
         assertThat(diary.longestStallNanos()).isEqualTo(400);
     }
 
     /// What a client did that was started last was missing: it was taken to rest before it had begun.
     @Test
-    void whoWasToldToWorkDoesNotRestBeforeItHasBegun() throws IOException {
+    void whoWasToldToWorkDoesNotRestBeforeItHasBegun() {
         assertThat(diary.rests()).isTrue();
         diary.expectWork();
         assertThat(diary.rests()).isFalse();
         assertThat(diary.works()).isFalse();
-        hear(Event.WORKS, Event.CALLED, Event.ANSWERED);
+        hear(Diary.WORKS, called(), answered());
         assertThat(diary.works()).isTrue();
         assertThat(diary.rests()).isFalse();
-        hear(Event.RESTS);
+        hear(Diary.RESTS);
         assertThat(diary.rests()).isTrue();
         assertThat(diary.works()).isFalse();
         assertThat(diary.takeOperations()).hasSize(1);

@@ -25,13 +25,13 @@ public final class CallHistory {
     private static final AtomicLong VALUES = new AtomicLong(ProcessHandle.current().pid() << 32);
 
     private final LongSupplier clock;
-    private final Consumer<Operation> listener;
-    private final Map<Long, Operation> byValue = Collections.synchronizedMap(new HashMap<>());
+    private final Consumer<CallState> listener;
+    private final Map<Long, Operation> byId = Collections.synchronizedMap(new HashMap<>());
     /// The last value that was met at each key, which gives conditional writes a chance.
     private final Map<String, Long> met = new ConcurrentHashMap<>();
 
-    /// @param listener gets each call before it is made, and again when it has returned
-    public CallHistory(LongSupplier clock, Consumer<Operation> listener) {
+    /// @param listener gets each call before it is made, and again whenever more is known of it
+    public CallHistory(LongSupplier clock, Consumer<CallState> listener) {
         this.clock = clock;
         this.listener = listener;
     }
@@ -45,41 +45,49 @@ public final class CallHistory {
             default -> fresh;
         };
         Operation call = new Operation(client, kind, key, argument, fresh, NONE, clock.getAsLong(), Long.MAX_VALUE);
-        add(call);
+        add(new CallState(fresh, false, call));
         try {
             long result = target.applyAsLong(call);
-            add(new Operation(client, kind, key, argument, fresh, result, call.invokedNanos(), clock.getAsLong()));
+            Operation made = byId.getOrDefault(fresh, call);
+            add(new CallState(fresh, false,
+                    new Operation(client, kind, key, made.argument(), made.second(), result, call.invokedNanos(), clock.getAsLong())));
             met.put(key, kind == Kind.GET && result != NONE ? result : fresh);
             return result;
         } catch (LeaseException e) {
             if (kind == Kind.GET || e.effect() == LeaseException.Effect.NONE) {
-                byValue.remove(fresh);
+                add(new CallState(fresh, true, call));
             }
             throw e;
         }
     }
 
+    /// Lets a target replace the arguments of its call, before that can take effect.
+    public void amend(Operation call, long argument, long second) {
+        add(new CallState(call.second(), false,
+                new Operation(call.client(), call.kind(), call.object(), argument, second, NONE, call.invokedNanos(), Long.MAX_VALUE)));
+    }
+
     /// Adds what the listener of another history has got.
-    public void add(Operation operation) {
-        byValue.put(operation.second(), operation);
-        listener.accept(operation);
+    public void add(CallState state) {
+        byId.compute(state.id(), (_, _) -> state.isVoid() ? null : state.call());
+        listener.accept(state);
     }
 
     /// The calls so far, without those that have failed and had no effect.
     public List<Operation> operations() {
-        return List.copyOf(byValue.values());
+        return List.copyOf(byId.values());
     }
 
-    /// The target that carries out [#MAP_CALLS].
-    public static ToLongFunction<Operation> on(Map<String, Long> map) {
+    /// The target that carries out [#MAP_CALLS] at one key.
+    public static <K> ToLongFunction<Operation> on(Map<K, Long> map, K key) {
         return call -> switch (call.kind()) {
-            case GET -> requireNonNullElse(map.get(call.object()), NONE);
-            case PUT -> requireNonNullElse(map.put(call.object(), call.argument()), NONE);
-            case PUT_IF_ABSENT -> requireNonNullElse(map.putIfAbsent(call.object(), call.argument()), NONE);
-            case REPLACE -> requireNonNullElse(map.replace(call.object(), call.argument()), NONE);
-            case REPLACE_IF -> map.replace(call.object(), call.argument(), call.second()) ? 1 : 0;
-            case REMOVE -> requireNonNullElse(map.remove(call.object()), NONE);
-            case REMOVE_IF -> map.remove(call.object(), call.argument()) ? 1 : 0;
+            case GET -> requireNonNullElse(map.get(key), NONE);
+            case PUT -> requireNonNullElse(map.put(key, call.argument()), NONE);
+            case PUT_IF_ABSENT -> requireNonNullElse(map.putIfAbsent(key, call.argument()), NONE);
+            case REPLACE -> requireNonNullElse(map.replace(key, call.argument()), NONE);
+            case REPLACE_IF -> map.replace(key, call.argument(), call.second()) ? 1 : 0;
+            case REMOVE -> requireNonNullElse(map.remove(key), NONE);
+            case REMOVE_IF -> map.remove(key, call.argument()) ? 1 : 0;
             default -> throw new IllegalArgumentException("no client calls " + call.kind());
         };
     }

@@ -16,6 +16,7 @@ import io.leasehold.structures.RemoteQueue;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.trials.driver.CallState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -58,10 +59,8 @@ final class ClientKill implements AutoCloseable {
     }
 
     private void record(String line) {
-        List<String> words = Splitter.on(' ').splitToList(line);
-        long[] numbers = words.stream().skip(3).mapToLong(Long::parseLong).toArray();
-        Objects.requireNonNull(subjects.get(Kind.valueOf(words.get(0)))).history.add(new Operation(Plan.USERS,
-                Operation.Kind.valueOf(words.get(1)), words.get(2), numbers[0], numbers[1], numbers[2], numbers[3], numbers[4]));
+        List<String> parts = Splitter.on(' ').limit(2).splitToList(line);
+        Objects.requireNonNull(subjects.get(Kind.valueOf(parts.getFirst()))).history.add(CallState.parse(parts.getLast()));
     }
 
     private static Stream<Operation> callsOf(HistorySubject subject) {

@@ -1,6 +1,5 @@
 package io.leasehold.trials.rehearsal;
 
-import com.google.common.base.Joiner;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -10,6 +9,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.trials.driver.CallHistory;
+import io.leasehold.trials.driver.TrialProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -31,20 +31,18 @@ final class DoomedClientMain {
         int replicas = Integer.parseInt(arguments[2]);
         SplittableRandom random = new SplittableRandom(Long.parseLong(arguments[3]));
         Thread.ofPlatform().daemon().start(() -> hold(client, ClientKill.openJobs(client, replicas)));
-        for (String line = IO.readln(); line != null; line = IO.readln()) {
-            Kind kind = Kind.valueOf(line);
+        TrialProcess.followParent(words -> {
+            Kind kind = Kind.valueOf(words.getFirst());
             HistorySubject subject = new HistorySubject(new Subject.Setting(Plan.RECORDED + kind, false, false, replicas,
                     TestCluster.LONG, new Excuses(), random), kind, false);
             Subject.User user = new Subject.User(Plan.USERS, client, false, random.split());
-            // A pipe takes a short line whole, and keeps it when its writer dies.
-            CallHistory history = new CallHistory(Span::now, call -> IO.print(Joiner.on(' ').join(kind.name(), call.kind(), call.object(),
-                    call.argument(), call.second(), call.result(), call.invokedNanos(), call.returnedNanos()) + "\n"));
+            CallHistory history = new CallHistory(Span::now, state -> TrialProcess.tellParent(kind.name() + " " + state.line()));
             Thread.ofPlatform().daemon().start(() -> {
                 for (HistorySubject.Target target = subject.open(user); HOLDS.join();) {
                     subject.call(history, target, user);
                 }
             });
-        }
+        });
     }
 
     /// A busy machine can cost a living client its lock or its delivery, which it then takes again.

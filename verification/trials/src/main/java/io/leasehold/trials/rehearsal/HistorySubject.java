@@ -57,7 +57,8 @@ final class HistorySubject extends Subject<HistorySubject.Target> {
             MapBuilder<String, Long> builder = user.client().map(name, Codec.UTF_8, Codec.LONG).timeout(timeout).path(path);
             RemoteHashMap<String, Long> map =
                     (replicas > 0 ? builder.replicas(replicas) : recreates ? builder.recreateIfLost() : builder).open();
-            return new Target(!isInMap ? CallHistory.on(map) : call -> call.kind() == GET ? map.getOrDefault(name, 0L)
+            return new Target(call -> !isInMap ? CallHistory.on(map, call.object()).applyAsLong(call)
+                    : call.kind() == GET ? map.getOrDefault(name, 0L)
                     : Objects.requireNonNull(map.merge(name, 1L, Long::sum)) - 1, map::close);
         }
         CounterBuilder builder = user.client().counter(name).timeout(timeout);

@@ -2,6 +2,7 @@ package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Stopwatch;
 import io.leasehold.rig.Directories;
+import io.leasehold.trials.driver.TrialProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,9 +18,7 @@ import java.util.logging.SimpleFormatter;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /// The program `bin/leasehold rehearse`.
 @Command(name = "bin/leasehold rehearse", mixinStandardHelpOptions = true,
@@ -45,13 +44,10 @@ final class RehearseMain implements Callable<Integer> {
     @Option(names = "--verbose", description = "also prints each step and command")
     private boolean isVerbose;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     private final Coverage coverage = new Coverage();
 
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new RehearseMain()).execute(arguments));
+        TrialProcess.runCommand(new RehearseMain(), arguments);
     }
 
     @Override
@@ -63,15 +59,16 @@ final class RehearseMain implements Callable<Integer> {
         do {
             Plan plan = Plan.draw(seed + runs++);
             Optional<String> failure = run(plan, coverage);
-            print(String.format(Locale.ROOT, "%5d s: %s %s", watch.elapsed().toSeconds(), failure.isEmpty() ? "passed" : "FAILED", plan));
+            IO.println(String.format(Locale.ROOT, "%5d s: %s %s", watch.elapsed().toSeconds(),
+                    failure.isEmpty() ? "passed" : "FAILED", plan));
             if (failure.isPresent()) {
                 failures++;
-                print(failure.get());
+                IO.println(failure.get());
                 shorten(plan);
             }
         } while (watch.elapsed().toSeconds() < minutes * 60);
-        print(String.format(Locale.ROOT, "%n%s%n%n%d of %d runs have failed; the others have had %,d operations", coverage, failures, runs,
-                coverage.operations()));
+        IO.println(String.format(Locale.ROOT, "%n%s%n%n%d of %d runs have failed; the others have had %,d operations", coverage, failures,
+                runs, coverage.operations()));
         return failures == 0 ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
@@ -83,7 +80,7 @@ final class RehearseMain implements Callable<Integer> {
         LOG.addHandler(log);
         Optional<String> failure;
         try {
-            failure = Rehearsal.run(plan, root, counts, isVerbose ? this::print : _ -> { });
+            failure = Rehearsal.run(plan, root, counts, isVerbose ? IO::println : _ -> { });
         } finally {
             LOG.removeHandler(log);
             log.close();
@@ -105,11 +102,6 @@ final class RehearseMain implements Callable<Integer> {
                 candidates = candidate.shorter().iterator();
             }
         }
-        print("  the shortest plan that has failed is " + shortest);
-    }
-
-    private void print(String text) {
-        spec.commandLine().getOut().println(text);
-        spec.commandLine().getOut().flush();
+        IO.println("  the shortest plan that has failed is " + shortest);
     }
 }

@@ -13,6 +13,7 @@ import io.leasehold.rig.Child;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.trials.driver.TrialProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ public final class DurableNodeMain {
             }
             return true;
         };
-        Thread.ofPlatform().daemon().name("parent").start(() -> followParent(resumed));
+        Thread.ofPlatform().daemon().name("parent").start(() -> TrialProcess.followParent(_ -> resumed.release()));
         NodeOptions usual = TestNode.optionsIn(arguments);
         // Shared memory would bypass the relays.
         NodeOptions options = usual.withPolicy(policy).withDevice(usual.device().withLinks(Link.LOCAL, Link.TCP))
@@ -88,16 +89,5 @@ public final class DurableNodeMain {
     /// A clock that runs `slowness` times slower than the system's.
     static LongSupplier clock(int slowness) {
         return () -> System.nanoTime() / slowness;
-    }
-
-    private static void followParent(Semaphore resumed) {
-        try {
-            for (int next = System.in.read(); next >= 0; next = System.in.read()) {
-                resumed.release(next == '\n' ? 1 : 0);
-            }
-        } catch (IOException _) {
-            // The parent has gone.
-        }
-        Runtime.getRuntime().halt(0);
     }
 }

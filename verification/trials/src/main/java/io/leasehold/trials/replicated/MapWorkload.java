@@ -68,7 +68,8 @@ final class MapWorkload implements Workload {
         return () -> {
             try {
                 Kind kind = kinds.get(random.nextInt(kinds.size()));
-                history.call(client, kind, keys.get(random.nextInt(KEYS)), CallHistory.on(maps.get(client)));
+                String key = keys.get(random.nextInt(KEYS));
+                history.call(client, kind, key, CallHistory.on(maps.get(client), key));
                 return true;
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
                 if (client != 0) {

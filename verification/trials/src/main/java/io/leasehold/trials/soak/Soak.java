@@ -62,29 +62,18 @@ final class Soak implements Harness<Disturbance> {
         random = new Random(plan.seed());
     }
 
-    /// Runs a soak. Its processes have ended when it returns, and also end if this JVM does.
+    /// Runs a soak. Its processes have ended when it returns.
     static Tally run(Plan plan, Consumer<String> progress) throws IOException {
         Tally tally = new Tally();
         try (SampleLog log = new SampleLog(plan.directory()); Targets targets = new Targets(plan, tally)) {
-            Thread hook = new Thread(targets::close);
-            Runtime.getRuntime().addShutdownHook(hook);
             Soak soak = new Soak(plan, tally, targets, log, progress);
             try {
                 TrialDriver.run(soak, soak.scenes(), tally.journal());
             } finally {
                 soak.load.end();
-                remove(hook);
             }
         }
         return tally;
-    }
-
-    private static void remove(Thread hook) {
-        try {
-            Runtime.getRuntime().removeShutdownHook(hook);
-        } catch (IllegalStateException _) {
-            // The JVM is shutting down, and the hook is running.
-        }
     }
 
     private Iterator<List<Disturbance>> scenes() {

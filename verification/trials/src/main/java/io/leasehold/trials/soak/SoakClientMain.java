@@ -1,6 +1,5 @@
 package io.leasehold.trials.soak;
 
-import com.google.common.base.Splitter;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -10,16 +9,12 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
+import io.leasehold.trials.driver.TrialProcess;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 
 /// A client process of the soak, which ends with its parent.
 ///
@@ -30,10 +25,7 @@ final class SoakClientMain {
     static final String READY = "ready";
     /// The handles have gone on after a session ended.
     static final String OUTLIVED = "outlived";
-    private static final int CRASHED = 3;
     private static final Duration CONNECT_PAUSE = Duration.ofMillis(250);
-    /// The library warns of every session that ends, which is routine here.
-    private static final Logger WARNINGS = Logger.getLogger("io.leasehold");
 
     private final Operations operations;
     // Guarded by this.
@@ -44,26 +36,15 @@ final class SoakClientMain {
         session = client.session();
     }
 
-    public static void main(String[] arguments) throws IOException, InterruptedException {
-        Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
-            failure.printStackTrace();
-            Runtime.getRuntime().halt(CRASHED);
-        });
-        WARNINGS.setLevel(Level.SEVERE);
-        // A client that is still connecting does not read its input, and so would not notice its end.
-        Thread.ofVirtual().start(() -> {
-            ProcessHandle.current().parent().ifPresent(parent -> parent.onExit().join());
-            Runtime.getRuntime().halt(0);
-        });
-        SoakClientMain client = start(arguments[0], Link.valueOf(arguments[1]), Boolean.parseBoolean(arguments[2]));
-        System.out.println(READY);
+    public static void main(String[] arguments) throws InterruptedException {
+        TrialProcess.haltOnFailure();
+        TrialProcess.muteWarnings();
         ExecutorService threads = Executors.newFixedThreadPool(Plan.THREADS);
-        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String line = in.readLine(); line != null; line = in.readLine()) {
-            List<String> words = Splitter.on(' ').splitToList(line);
-            threads.execute(() -> client.serve(words));
-        }
-        Runtime.getRuntime().halt(0);
+        // It reads its input from the start, so that it notices the parent's end while it is still connecting.
+        CompletableFuture<SoakClientMain> client = new CompletableFuture<>();
+        Thread.ofPlatform().start(() -> TrialProcess.followParent(words -> threads.execute(() -> client.join().serve(words))));
+        client.complete(start(arguments[0], Link.valueOf(arguments[1]), Boolean.parseBoolean(arguments[2])));
+        System.out.println(READY);
     }
 
     /// A process that starts during an outage has no handles yet, and tries until it has them all.

@@ -1,7 +1,7 @@
 package io.leasehold.trials.soak;
 
+import io.leasehold.trials.driver.TrialProcess;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -50,7 +50,7 @@ final class SoakMain implements Callable<Integer> {
     }
 
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new SoakMain()).execute(arguments));
+        TrialProcess.runCommand(new SoakMain(), arguments);
     }
 
     @Override
@@ -62,15 +62,9 @@ final class SoakMain implements Callable<Integer> {
             throw new CommandLine.ParameterException(spec.commandLine(), "--node-mib must be at least " + NODE_MEBIBYTES_MIN);
         }
         int disturbances = (int) Math.ceil(minutes * 60 / INTERVAL.toSeconds());
-        print("soak with seed " + seed + ": " + disturbances + " disturbances, a node of " + nodeMebibytes + " MiB, provider soft");
-        Tally tally = Soak.run(new Plan(disturbances, INTERVAL, LONGEST_OUTAGE, nodeMebibytes, seed, losesWrites, directory), this::print);
-        print("wrote " + directory.resolve("soak.csv") + " and " + directory.resolve("soak.svg") + "\n\n" + tally.report());
+        IO.println("soak with seed " + seed + ": " + disturbances + " disturbances, a node of " + nodeMebibytes + " MiB, provider soft");
+        Tally tally = Soak.run(new Plan(disturbances, INTERVAL, LONGEST_OUTAGE, nodeMebibytes, seed, losesWrites, directory), IO::println);
+        IO.println("wrote " + directory.resolve("soak.csv") + " and " + directory.resolve("soak.svg") + "\n\n" + tally.report());
         return tally.hasFindings() ? CommandLine.ExitCode.SOFTWARE : CommandLine.ExitCode.OK;
-    }
-
-    private void print(String line) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println(line);
-        out.flush();
     }
 }

@@ -22,8 +22,6 @@ final class Targets implements AutoCloseable {
     private final Relay relay;
     private final AtomicReferenceArray<@Nullable ClientProcess> clients = new AtomicReferenceArray<>(Plan.CLIENTS);
     private OptionalLong restoreNanos = OptionalLong.empty();
-    // Guarded by this.
-    private boolean isClosed;
 
     /// Starts the node and the relay.
     Targets(Plan plan, Tally tally) throws IOException {
@@ -34,10 +32,7 @@ final class Targets implements AutoCloseable {
         relay = cluster.relay(0);
     }
 
-    synchronized void startClient(int number) throws IOException {
-        if (isClosed) {
-            throw new IOException("the soak was interrupted");
-        }
+    void startClient(int number) throws IOException {
         boolean usesTcp = number % 2 == 0;
         clients.set(number, ClientProcess.start(number, usesTcp ? relay.address() : cluster.node(0).endpoint().toString(),
                 usesTcp ? Link.TCP : Link.SHARED_MEMORY, plan.losesWrites(), tally));
@@ -106,8 +101,7 @@ final class Targets implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        isClosed = true;
+    public void close() {
         IntStream.range(0, Plan.CLIENTS).mapToObj(clients::get).filter(Objects::nonNull).forEach(ClientProcess::close);
         cluster.close();
     }
