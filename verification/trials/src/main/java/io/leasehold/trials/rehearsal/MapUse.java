@@ -4,9 +4,9 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.MapBatch;
-import io.leasehold.structures.MapEvent;
 import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.trials.driver.EventOrder;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -39,8 +38,6 @@ final class MapUse<V> implements AutoCloseable {
     private final @Nullable RemoteCache<Integer, V> cache;
     private final Runnable closer;
     private final RandomGenerator random;
-    /// What the events since the last gap have left at each key.
-    private final Map<Integer, Long> heard = new ConcurrentHashMap<>();
     private boolean isListening;
 
     MapUse(MapSubject subject, Subject.User user, Releases<V> release, Duration lag, ConcurrentMap<Integer, V> map,
@@ -183,7 +180,8 @@ final class MapUse<V> implements AutoCloseable {
 
     private void useHashed(RemoteHashMap<Integer, V> hashed, int key) {
         if (subject.hasEvents && !isListening && user.number() % 2 == 0) {
-            Object _ = hashed.listen(this::hear, heard::clear);
+            Object _ = EventOrder.follow(hashed, this::versionOf,
+                    wrong -> subject.complaint = new AssertionError(wrong.getMessage() + " at " + Span.seconds(Span.now()), wrong));
             isListening = true;
         }
         long version = Values.nextVersion();
@@ -218,19 +216,6 @@ final class MapUse<V> implements AutoCloseable {
         Change change = write(written, version);
         change.run(batch::execute);
         check(read, batch.value(position), change.span.begin, null);
-    }
-
-    private void hear(MapEvent<Integer, V> event) {
-        try {
-            long before = versionOf(event.key(), event.previous());
-            Long last = heard.put(event.key(), versionOf(event.key(), event.value()));
-            if (last != null && last != before) {
-                throw new AssertionError("a listener has had version " + last + " of key " + event.key() + " and then, without a gap, "
-                        + event.type() + " from version " + before + " at " + Span.seconds(Span.now()));
-            }
-        } catch (AssertionError e) {
-            subject.complaint = e;
-        }
     }
 
     /// A loader has a value for each key, so the call must return one whatever happens to the cache.

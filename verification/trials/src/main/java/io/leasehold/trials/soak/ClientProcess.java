@@ -57,10 +57,10 @@ final class ClientProcess implements AutoCloseable {
 
     private void dispatch(String line) {
         if (line.equals(SoakClientMain.READY)) {
-            tally.countProcess();
+            tally.count(Tally.Event.PROCESS);
             isReady = true;
         } else if (line.equals(SoakClientMain.OUTLIVED)) {
-            tally.countSessionOutlived();
+            tally.count(Tally.Event.SESSION_OUTLIVED);
         } else {
             int space = line.indexOf(' ');
             responses.get(Integer.parseInt(line.substring(0, space))).add(Response.parse(line.substring(space + 1)));

@@ -12,7 +12,7 @@ import java.util.Random;
 record Disturbance(Kind kind, int client, Duration length) {
     enum Kind { CUT, PAUSE_CLIENT, PAUSE_NODE, HOLD, KILL }
 
-    private static final List<Kind> OUTAGES = List.of(Kind.CUT, Kind.PAUSE_CLIENT, Kind.PAUSE_NODE, Kind.HOLD);
+    static final List<Kind> OUTAGES = List.of(Kind.CUT, Kind.PAUSE_CLIENT, Kind.PAUSE_NODE, Kind.HOLD);
     private static final long SHORT_MILLIS_MIN = 50;
     private static final long SHORT_MILLIS_MAX = 2000;
 

@@ -11,7 +11,9 @@ import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.RemoteWorkQueue;
+import io.leasehold.structures.Subscription;
 import io.leasehold.trials.Paths;
+import io.leasehold.trials.driver.EventOrder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -40,10 +42,11 @@ final class Operations {
     private final RemoteQueue<byte[]> queue;
     private final RemoteWorkQueue<byte[]> work;
     private final RemoteCache<Long, byte[]> cache;
-    private final EventCheck events = new EventCheck();
+    private final List<Subscription> subscriptions;
     private final ShortLivedStructures shortLived;
     private final boolean losesWrites;
     private final AtomicReferenceArray<@Nullable BooleanSupplier> received = new AtomicReferenceArray<>(Plan.THREADS);
+    private volatile @Nullable AssertionError wrongEvent;
 
     /// @param losesWrites injects a fault: the client acknowledges some writes that it has not made
     Operations(Leasehold client, boolean losesWrites) {
@@ -56,7 +59,8 @@ final class Operations {
         queue = client.queue("jobs", Codec.BYTES).acknowledged(VISIBILITY).path(path).open();
         work = client.workQueue("work", Codec.BYTES).visibility(VISIBILITY).maxDeliveries(Integer.MAX_VALUE).open();
         shortLived = new ShortLivedStructures(client);
-        maps.subList(2, MAPS).forEach(events::follow);
+        subscriptions = maps.subList(2, MAPS).stream().map(map -> EventOrder.follow(map,
+                (key, value) -> value == null ? -1 : Payload.version(key, value), wrong -> wrongEvent = wrong)).toList();
     }
 
     static boolean mayBeEvicted(long key) {
@@ -94,7 +98,10 @@ final class Operations {
     }
 
     private OptionalLong get(long key) {
-        events.requireInOrder();
+        if (wrongEvent != null) {
+            throw new IllegalStateException(wrongEvent);
+        }
+        Preconditions.checkState(subscriptions.stream().allMatch(Subscription::isActive), "a subscription has ended");
         Preconditions.checkState(!mayBeEvicted(key) || cache.stats().bytes() <= CACHE_BYTES, "the cache exceeds its bound");
         byte[] value = mapOf(key).get(key);
         return value == null ? NOTHING : OptionalLong.of(Payload.version(key, value));

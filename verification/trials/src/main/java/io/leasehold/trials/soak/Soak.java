@@ -91,7 +91,7 @@ final class Soak implements Harness<Disturbance> {
                 .toList();
         require("the clients did not start", targets::isUndisturbed);
         working = start(drivers, driver -> driver.work(load));
-        require("the clients make no progress", () -> tally.operations(Response.Outcome.ACKNOWLEDGED) >= FILL_OPERATIONS);
+        require("the clients make no progress", () -> tally.of(Response.Outcome.ACKNOWLEDGED) >= FILL_OPERATIONS);
         firstDueNanos = System.nanoTime() + plan.interval().toNanos();
     }
 

@@ -1,45 +1,39 @@
 package io.leasehold.trials.soak;
 
+import com.google.common.util.concurrent.AtomicLongMap;
 import io.leasehold.trials.driver.Journal;
-import java.util.EnumMap;
-import java.util.List;
+import io.leasehold.trials.soak.Disturbance.Kind;
+import io.leasehold.trials.soak.Response.Outcome;
 import java.util.Locale;
-import java.util.Map;
 
 /// What a soak has done and found. Thread-safe.
 final class Tally {
-    private final Map<Response.Outcome, Long> outcomes = new EnumMap<>(Response.Outcome.class);
-    private final Map<Disturbance.Kind, Integer> disturbances = new EnumMap<>(Disturbance.Kind.class);
+    private final AtomicLongMap<Enum<?>> counts = AtomicLongMap.create();
     private final Journal journal = Journal.fromNow();
-    private int beyondSessionTerm;
-    private int processes;
-    private int sessionsOutlived;
-    private int structures;
-    private String memory = "not measured";
+    private volatile String memory = "not measured";
 
-    synchronized void count(Verb verb, Response.Outcome outcome) {
-        outcomes.merge(outcome, 1L, Long::sum);
-        if (verb == Verb.CYCLE && outcome == Response.Outcome.ACKNOWLEDGED) {
-            structures++;
+    /// What is counted beside the outcomes of operations and the kinds of disturbance.
+    enum Event { BEYOND_SESSION_TERM, PROCESS, SESSION_OUTLIVED, STRUCTURE }
+
+    void count(Enum<?> what) {
+        counts.incrementAndGet(what);
+    }
+
+    void count(Verb verb, Outcome outcome) {
+        count(outcome);
+        if (verb == Verb.CYCLE && outcome == Outcome.ACKNOWLEDGED) {
+            count(Event.STRUCTURE);
         }
     }
 
-    synchronized void count(Disturbance disturbance) {
-        disturbances.merge(disturbance.kind(), 1, Integer::sum);
+    void count(Disturbance disturbance) {
+        count(disturbance.kind());
         if (disturbance.length().compareTo(Plan.SESSION_TERM) > 0) {
-            beyondSessionTerm++;
+            count(Event.BEYOND_SESSION_TERM);
         }
     }
 
-    synchronized void countProcess() {
-        processes++;
-    }
-
-    synchronized void countSessionOutlived() {
-        sessionsOutlived++;
-    }
-
-    synchronized void noteMemory(String text) {
+    void noteMemory(String text) {
         memory = text;
     }
 
@@ -52,40 +46,24 @@ final class Tally {
         journal.abort("the soak", what);
     }
 
-    List<String> findings() {
-        return journal.findings();
-    }
-
     boolean hasFindings() {
         return journal.isAborted();
     }
 
-    synchronized long operations(Response.Outcome outcome) {
-        return outcomes.getOrDefault(outcome, 0L);
+    long of(Enum<?> what) {
+        return counts.get(what);
     }
 
-    synchronized int kills() {
-        return disturbances(Disturbance.Kind.KILL);
+    long outages() {
+        return Disturbance.OUTAGES.stream().mapToLong(this::of).sum();
     }
 
-    synchronized int outages() {
-        return disturbances.values().stream().mapToInt(Integer::intValue).sum() - kills();
-    }
-
-    synchronized int sessionsOutlived() {
-        return sessionsOutlived;
-    }
-
-    private int disturbances(Disturbance.Kind kind) {
-        return disturbances.getOrDefault(kind, 0);
-    }
-
-    synchronized String progress() {
+    String progress() {
         return String.format(Locale.ROOT, "%,d acknowledged, %d kills, %d pauses or outages, %d sessions outlived",
-                operations(Response.Outcome.ACKNOWLEDGED), kills(), outages(), sessionsOutlived);
+                of(Outcome.ACKNOWLEDGED), of(Kind.KILL), outages(), of(Event.SESSION_OUTLIVED));
     }
 
-    synchronized String report() {
+    String report() {
         return String.format(Locale.ROOT, """
                 clients killed               %d
                 pauses and outages           %d, of which %d exceeded the session term
@@ -98,11 +76,11 @@ final class Tally {
                 short-lived structures       %,d
                 long-lived handles           opened once in each of %d processes; they outlived %d sessions
                 used memory                  %s
-                %s""", kills(), outages(), beyondSessionTerm, disturbances(Disturbance.Kind.PAUSE_CLIENT),
-                disturbances(Disturbance.Kind.PAUSE_NODE), disturbances(Disturbance.Kind.CUT), disturbances(Disturbance.Kind.HOLD),
-                operations(Response.Outcome.ACKNOWLEDGED), operations(Response.Outcome.UNKNOWN), operations(Response.Outcome.UNAVAILABLE),
-                operations(Response.Outcome.FULL), operations(Response.Outcome.TIMED_OUT),
-                structures, processes, sessionsOutlived, memory,
+                %s""", of(Kind.KILL), outages(), of(Event.BEYOND_SESSION_TERM), of(Kind.PAUSE_CLIENT),
+                of(Kind.PAUSE_NODE), of(Kind.CUT), of(Kind.HOLD),
+                of(Outcome.ACKNOWLEDGED), of(Outcome.UNKNOWN), of(Outcome.UNAVAILABLE),
+                of(Outcome.FULL), of(Outcome.TIMED_OUT),
+                of(Event.STRUCTURE), of(Event.PROCESS), of(Event.SESSION_OUTLIVED), memory,
                 journal.failure().map(failure -> "FAILED: " + failure).orElse("passed"));
     }
 }

@@ -35,11 +35,11 @@ final class SoakTest {
     @Tag("long")
     void handlesOutliveSessions_nothingIsLost_andMemoryComesBack(@TempDir Path directory) throws Exception {
         Tally tally = run(DISTURBANCES, false, directory);
-        assertEquals(List.of(), tally.findings(), () -> "seed " + SEED);
-        assertEquals(DISTURBANCES / 2, tally.kills());
+        assertEquals(List.of(), tally.journal().findings(), () -> "seed " + SEED);
+        assertEquals(DISTURBANCES / 2, tally.of(Disturbance.Kind.KILL));
         assertEquals(DISTURBANCES / 2, tally.outages());
         // The first round cuts the connection of the client that is never killed for longer than a session term.
-        assertTrue(tally.sessionsOutlived() > 0, () -> "seed " + SEED);
+        assertTrue(tally.of(Tally.Event.SESSION_OUTLIVED) > 0, () -> "seed " + SEED);
         assertTrue(Files.readAllLines(directory.resolve("soak.csv")).size() > 2);
         assertEquals(6, DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(directory.resolve("soak.svg").toFile())
                 .getElementsByTagName("polyline").getLength());
@@ -49,7 +49,7 @@ final class SoakTest {
     @Tag("long")
     void aLostAcknowledgedWriteIsFound(@TempDir Path directory) throws Exception {
         // The run ends with its first finding, long before the last disturbance.
-        List<String> findings = run(400, true, directory).findings();
+        List<String> findings = run(400, true, directory).journal().findings();
         assertTrue(findings.stream().anyMatch(finding -> finding.contains("an acknowledged write is lost")), findings::toString);
     }
 }
