@@ -1,5 +1,7 @@
 package io.leasehold.trials.replicated;
 
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
@@ -8,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /// The Raft group of the tortured structures, which has a replica on each node.
 final class Group {
@@ -36,6 +39,11 @@ final class Group {
     /// Waits until another node than this one leads.
     static void awaitDeposed(TestCluster nodes, int node) {
         nodes.awaitMembers("node " + node + " is deposed", list -> leader(list) >= 0 && leader(list) != node);
+    }
+
+    /// Repeats a call that has found no leader in time, and returns its result.
+    static <T> T repeat(String goal, Supplier<T> call) {
+        return Replicas.poll(call, e -> e instanceof NodeUnavailableException || e instanceof OutcomeUnknownException, goal, _ -> true);
     }
 
     /// Whom a node takes for the leader: -1 if it knows of none, and empty if it does not say.

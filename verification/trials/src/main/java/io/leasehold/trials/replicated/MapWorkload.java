@@ -44,15 +44,7 @@ final class MapWorkload implements Workload {
 
     /// On a busy machine, opening can take longer than a short timeout.
     private static RemoteHashMap<String, Long> open(Leasehold client, Duration timeout) {
-        for (long spentMillis = 0; ; spentMillis += timeout.toMillis()) {
-            try {
-                return client.map("map", Codec.UTF_8, Codec.LONG).timeout(timeout).open();
-            } catch (NodeUnavailableException | OutcomeUnknownException e) {
-                if (spentMillis + timeout.toMillis() >= TestCluster.LONG.toMillis()) {
-                    throw e;
-                }
-            }
-        }
+        return Group.repeat("the map is open", () -> client.map("map", Codec.UTF_8, Codec.LONG).timeout(timeout).open());
     }
 
     @Override

@@ -1,8 +1,6 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.primitives.Ints;
-import io.leasehold.lease.NodeUnavailableException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
@@ -81,13 +79,9 @@ enum MoveFault {
 
     /// An operator repeats a command that has found no leader.
     private static void repeat(Runnable command) {
-        Await.until(TestCluster.LONG, "the catalogue has taken the command", () -> {
-            try {
-                command.run();
-                return true;
-            } catch (NodeUnavailableException | OutcomeUnknownException _) {
-                return false;
-            }
+        Group.repeat("the catalogue has taken the command", () -> {
+            command.run();
+            return true;
         });
     }
 }

@@ -24,24 +24,21 @@ final class PowerLosses {
     static void atOnce(Round round) throws IOException, InterruptedException {
         List<Integer> order = round.nodesFrom(true);
         round.leaveBareMajority(order);
-        cut(round, false);
-        restart(round, order);
+        cutAndRestart(round, order, false);
     }
 
     static void inSync(Round round) throws IOException, InterruptedException {
         List<Integer> order = round.nodesFrom(true);
         order.forEach(node -> round.nodes().node(node).disk().hangAfter(round.random().nextInt(SYNCS_SPARED_MAX)));
         awaitMajorityOrLeaderHung(round, order);
-        cut(round, false);
-        restart(round, order);
+        cutAndRestart(round, order, false);
     }
 
     static void inRename(Round round) throws IOException, InterruptedException {
         List<Integer> order = round.nodesFrom(true);
         order.forEach(node -> round.nodes().node(node).disk().hangDirectories());
         awaitMajorityOrLeaderHung(round, order);
-        cut(round, false);
-        restart(round, order);
+        cutAndRestart(round, order, false);
     }
 
     /// A follower is writing many entries with one sync, or is taking over a snapshot.
@@ -60,8 +57,7 @@ final class PowerLosses {
         }
         nodes.network().heal();
         round.awaitHits(follower, 1);
-        cut(round, false);
-        restart(round, order);
+        cutAndRestart(round, order, false);
     }
 
     /// Each write needs the sync of a follower, which hangs, so no write may be acknowledged however often the leader sends it.
@@ -76,8 +72,7 @@ final class PowerLosses {
             // A sound cluster shows nothing that could be waited for.
             Thread.sleep(BETWEEN_RESETS);
         }
-        cut(round, true);
-        restart(round, order);
+        cutAndRestart(round, order, true);
     }
 
     static void twice(Round round) throws IOException, InterruptedException {
@@ -90,8 +85,7 @@ final class PowerLosses {
         }
         Await.until(TestCluster.LONG, "a sync hangs", () -> order.stream().anyMatch(node -> nodes.node(node).disk().hits() > 0
                 || !nodes.node(node).child().isAlive()));
-        cut(round, false);
-        restart(round, order);
+        cutAndRestart(round, order, false);
     }
 
     /// No further write may come after either, so the other nodes may have nothing more to sync.
@@ -112,7 +106,8 @@ final class PowerLosses {
     }
 
     /// The old leader comes back last, when the others have written over whatever only it had.
-    private static void restart(Round round, List<Integer> order) throws IOException {
+    private static void cutAndRestart(Round round, List<Integer> order, boolean isTotal) throws IOException, InterruptedException {
+        cut(round, isTotal);
         round.nodes().network().isolate(order.getFirst(), false);
         round.nodes().start(Ints.toArray(order));
         round.awaitWrites();

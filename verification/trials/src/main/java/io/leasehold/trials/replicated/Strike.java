@@ -11,55 +11,62 @@ import java.util.stream.Stream;
 
 /// What is done to the cluster in one round, and then undone.
 public enum Strike {
-    LEADER_KILLED(Family.PROCESS),
-    FOLLOWER_KILLED(Family.PROCESS),
-    LEADER_PAUSED(Family.PROCESS),
-    FOLLOWER_PAUSED(Family.PROCESS),
+    LEADER_KILLED(Family.PROCESS, round -> ProcessFaults.kill(round, true)),
+    FOLLOWER_KILLED(Family.PROCESS, round -> ProcessFaults.kill(round, false)),
+    LEADER_PAUSED(Family.PROCESS, round -> ProcessFaults.pause(round, true)),
+    FOLLOWER_PAUSED(Family.PROCESS, round -> ProcessFaults.pause(round, false)),
     /// A client that holds a lock is paused for longer than its term.
-    HOLDER_PAUSED(Family.PROCESS),
-    HOLDER_KILLED(Family.PROCESS),
-    LEADER_ISOLATED(Family.PROCESS),
-    FOLLOWER_ISOLATED(Family.PROCESS),
+    HOLDER_PAUSED(Family.PROCESS, round -> HolderFaults.strike(round, false)),
+    HOLDER_KILLED(Family.PROCESS, round -> HolderFaults.strike(round, true)),
+    LEADER_ISOLATED(Family.PROCESS, round -> ProcessFaults.partition(round, true, false)),
+    FOLLOWER_ISOLATED(Family.PROCESS, round -> ProcessFaults.partition(round, false, false)),
     /// The leader cannot call the others, but they can call it.
-    LEADER_CUT_ONE_WAY(Family.PROCESS),
+    LEADER_CUT_ONE_WAY(Family.PROCESS, round -> ProcessFaults.partition(round, true, true)),
     /// The others cannot call the follower, but it can ask them for votes.
-    FOLLOWER_CUT_ONE_WAY(Family.PROCESS),
+    FOLLOWER_CUT_ONE_WAY(Family.PROCESS, round -> ProcessFaults.partition(round, false, true)),
     /// It is removed, alive or dead, and a node with an empty directory is added in its place.
-    LEADER_REPLACED(Family.PROCESS),
-    FOLLOWER_REPLACED(Family.PROCESS),
-    ALL_KILLED(Family.PROCESS),
+    LEADER_REPLACED(Family.PROCESS, round -> ProcessFaults.replace(round, true)),
+    FOLLOWER_REPLACED(Family.PROCESS, round -> ProcessFaults.replace(round, false)),
+    ALL_KILLED(Family.PROCESS, ProcessFaults::killAll),
     /// The group moves to a further member and back, and each time a node is struck on the way.
-    MOVE_PAUSED(Family.MOVE),
-    MOVE_ISOLATED(Family.MOVE),
-    MOVE_KILLED(Family.MOVE),
-    MOVE_ALL_KILLED(Family.MOVE),
-    SYNC_SLOW(Family.DISK),
-    LEADER_SYNC_HUNG(Family.DISK),
-    FOLLOWER_SYNC_HUNG(Family.DISK),
-    SYNC_FAILED(Family.DISK),
-    DISK_FULL(Family.DISK),
-    FILE_LOST(Family.DISK),
-    FILE_SHORTENED(Family.DISK),
-    FILE_STALE(Family.DISK),
-    FILE_FLIPPED(Family.DISK),
+    MOVE_PAUSED(Family.MOVE, MoveFault.PAUSE::strike),
+    MOVE_ISOLATED(Family.MOVE, MoveFault.ISOLATION::strike),
+    MOVE_KILLED(Family.MOVE, MoveFault.KILL::strike),
+    MOVE_ALL_KILLED(Family.MOVE, MoveFault.KILL_OF_ALL::strike),
+    SYNC_SLOW(Family.DISK, DiskFaults::slowDown),
+    LEADER_SYNC_HUNG(Family.DISK, round -> DiskFaults.hang(round, true)),
+    FOLLOWER_SYNC_HUNG(Family.DISK, round -> DiskFaults.hang(round, false)),
+    SYNC_FAILED(Family.DISK, round -> DiskFaults.fail(round, Disk::failSyncs)),
+    DISK_FULL(Family.DISK, round -> DiskFaults.fail(round, Disk::fill)),
+    FILE_LOST(Family.DISK, Damage.LOST::strike),
+    FILE_SHORTENED(Family.DISK, Damage.SHORTENED::strike),
+    FILE_STALE(Family.DISK, Damage.STALE::strike),
+    FILE_FLIPPED(Family.DISK, Damage.FLIPPED::strike),
     /// A bit flips in the snapshot of a running leader, just when a follower needs it.
-    SNAPSHOT_FLIPPED(Family.DISK),
-    POWER_LOST(Family.POWER),
-    POWER_LOST_IN_SYNC(Family.POWER),
+    SNAPSHOT_FLIPPED(Family.DISK, DiskFaults::flipSnapshot),
+    POWER_LOST(Family.POWER, PowerLosses::atOnce),
+    POWER_LOST_IN_SYNC(Family.POWER, PowerLosses::inSync),
     /// A node has just renamed a segment or a snapshot.
-    POWER_LOST_IN_RENAME(Family.POWER),
-    POWER_LOST_IN_CATCH_UP(Family.POWER),
+    POWER_LOST_IN_RENAME(Family.POWER, PowerLosses::inRename),
+    POWER_LOST_IN_CATCH_UP(Family.POWER, PowerLosses::inCatchUp),
     /// The leader has repeated appends whose sync hangs at the follower.
-    POWER_LOST_AFTER_RESET(Family.POWER),
+    POWER_LOST_AFTER_RESET(Family.POWER, PowerLosses::afterReset),
     /// The second loss comes while the nodes recover from the first.
-    POWER_LOST_TWICE(Family.POWER);
+    POWER_LOST_TWICE(Family.POWER, PowerLosses::twice);
 
     private enum Family { PROCESS, MOVE, DISK, POWER }
 
-    private final Family family;
+    private interface Action {
+        void carryOut(Round round) throws IOException, InterruptedException;
+    }
 
-    Strike(Family family) {
+    private final Family family;
+    @SuppressWarnings("ImmutableEnumChecker") // No action has any state.
+    private final Action action;
+
+    Strike(Family family, Action action) {
         this.family = family;
+        this.action = action;
     }
 
     /// The strikes and the families of strikes with these names. Without names, it gives all that this system can carry out.
@@ -96,34 +103,7 @@ public enum Strike {
 
     /// Strikes a whole cluster, and returns when the fault is over. The nodes may not have recovered by then.
     void carryOut(Round round) throws IOException, InterruptedException {
-        switch (this) {
-            case LEADER_KILLED, FOLLOWER_KILLED -> ProcessFaults.kill(round, this == LEADER_KILLED);
-            case LEADER_PAUSED, FOLLOWER_PAUSED -> ProcessFaults.pause(round, this == LEADER_PAUSED);
-            case HOLDER_PAUSED, HOLDER_KILLED -> HolderFaults.strike(round, this == HOLDER_KILLED);
-            case LEADER_ISOLATED, FOLLOWER_ISOLATED -> ProcessFaults.partition(round, this == LEADER_ISOLATED, false);
-            case LEADER_CUT_ONE_WAY, FOLLOWER_CUT_ONE_WAY -> ProcessFaults.partition(round, this == LEADER_CUT_ONE_WAY, true);
-            case LEADER_REPLACED, FOLLOWER_REPLACED -> ProcessFaults.replace(round, this == LEADER_REPLACED);
-            case ALL_KILLED -> ProcessFaults.killAll(round);
-            case MOVE_PAUSED -> MoveFault.PAUSE.strike(round);
-            case MOVE_ISOLATED -> MoveFault.ISOLATION.strike(round);
-            case MOVE_KILLED -> MoveFault.KILL.strike(round);
-            case MOVE_ALL_KILLED -> MoveFault.KILL_OF_ALL.strike(round);
-            case SYNC_SLOW -> DiskFaults.slowDown(round);
-            case LEADER_SYNC_HUNG, FOLLOWER_SYNC_HUNG -> DiskFaults.hang(round, this == LEADER_SYNC_HUNG);
-            case SYNC_FAILED -> DiskFaults.fail(round, Disk::failSyncs);
-            case DISK_FULL -> DiskFaults.fail(round, Disk::fill);
-            case FILE_LOST -> Damage.LOST.strike(round);
-            case FILE_SHORTENED -> Damage.SHORTENED.strike(round);
-            case FILE_STALE -> Damage.STALE.strike(round);
-            case FILE_FLIPPED -> Damage.FLIPPED.strike(round);
-            case SNAPSHOT_FLIPPED -> DiskFaults.flipSnapshot(round);
-            case POWER_LOST -> PowerLosses.atOnce(round);
-            case POWER_LOST_IN_SYNC -> PowerLosses.inSync(round);
-            case POWER_LOST_IN_RENAME -> PowerLosses.inRename(round);
-            case POWER_LOST_IN_CATCH_UP -> PowerLosses.inCatchUp(round);
-            case POWER_LOST_AFTER_RESET -> PowerLosses.afterReset(round);
-            case POWER_LOST_TWICE -> PowerLosses.twice(round);
-        }
+        action.carryOut(round);
     }
 
     @Override
