@@ -21,10 +21,10 @@ final class Diary {
 
     private final int client;
     private final Disturbances disturbances;
+    private final CallHistory history;
     /// When each thread has begun to wait for its next answer.
     private final Map<Integer, Wait> waits = new HashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
-    private CallHistory history = new CallHistory(System::nanoTime, _ -> { });
     private long longestStallNanos;
     private boolean works;
     private boolean rests = true;
@@ -33,7 +33,9 @@ final class Diary {
     }
 
     /// @param disturbances of this client and of its node, for which a stall is not counted
-    Diary(int client, Disturbances disturbances) {
+    /// @param history gets its calls
+    Diary(int client, Disturbances disturbances, CallHistory history) {
+        this.history = history;
         this.client = client;
         this.disturbances = disturbances;
     }
@@ -108,12 +110,5 @@ final class Diary {
     /// The longest time without an answer in which neither this client nor the node was disturbed, for each who was struck meanwhile.
     synchronized long longestStallNanos() {
         return longestStallNanos;
-    }
-
-    /// Takes out all operations; those under way never return if the client has ended.
-    synchronized List<Operation> takeOperations() {
-        List<Operation> taken = history.operations();
-        history = new CallHistory(System::nanoTime, _ -> { });
-        return taken;
     }
 }

@@ -6,13 +6,12 @@ import static io.leasehold.trials.Labour.JOBS;
 import com.google.common.collect.Lists;
 import io.leasehold.structures.Delivery;
 import io.leasehold.testkit.history.FifoQueue;
-import io.leasehold.testkit.history.History;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Operation.Kind;
 import io.leasehold.testkit.history.Specification;
+import io.leasehold.trials.driver.CallHistory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,45 +20,33 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// Whether what the clients were told is true: reads what is left when they have ended, and compares.
-final class Judge {
+///
+/// @param history what all clients of a bout did
+record Judge(CallHistory history) {
     private static final long NONE = Operation.NONE;
     private static final int KEYS_AT_ONCE = 64;
-
-    private final List<Operation> operations;
-
-    /// @param operations what all clients of a bout did
-    Judge(List<Operation> operations) {
-        this.operations = new ArrayList<>(operations);
-    }
+    private static final int CLIENT = Integer.MAX_VALUE;
 
     /// Reads everything that the clients have left.
     void readRest(Tools tools, Duration redeliveryTimeout) throws InterruptedException {
-        History history = new History();
-        History.Log log = history.log(Integer.MAX_VALUE);
-        List<Long> keys = operations.stream().map(Operation::object).distinct().filter(name -> !name.equals(FIFO) && !name.equals(JOBS))
-                .map(Long::valueOf).toList();
+        List<Long> keys = history.operations().stream().map(Operation::object).distinct()
+                .filter(name -> !name.equals(FIFO) && !name.equals(JOBS)).map(Long::valueOf).toList();
         for (List<Long> some : Lists.partition(keys, KEYS_AT_ONCE)) {
-            long invoked = log.now();
             Map<Long, Long> found = tools.map().getAll(some);
-            some.forEach(key -> log.returned(Kind.GET, Long.toString(key), NONE, NONE, found.getOrDefault(key, NONE), invoked));
+            some.forEach(key -> history.call(CLIENT, Kind.GET, Long.toString(key), _ -> found.getOrDefault(key, NONE)));
         }
-        for (Long value = 0L; value != null;) {
-            long invoked = log.now();
-            value = tools.fifo().poll();
-            log.returned(Kind.DEQUEUE, FIFO, NONE, NONE, value == null ? NONE : value, invoked);
+        for (long value = 0; value != NONE;) {
+            value = history.call(CLIENT, Kind.DEQUEUE, FIFO, _ -> Labour.orNone(tools.fifo().poll()));
         }
         Set<Long> missing = missingJobs();
         long deadline = System.nanoTime() + redeliveryTimeout.toNanos();
         while (!missing.isEmpty() && System.nanoTime() < deadline) {
             // What a dead client had received comes back when it has been silent for long enough.
             Delivery<Long> job = tools.jobs().receive(Duration.ofMillis(100));
-            long invoked = log.now();
-            if (job != null && job.acknowledge()) {
-                log.returned(Kind.DEQUEUE, JOBS, job.value(), NONE, job.value(), invoked);
+            if (job != null && Labour.acknowledge(history, CLIENT, job) != NONE) {
                 missing.remove(job.value());
             }
         }
-        operations.addAll(history.operations());
     }
 
     /// Jobs that are in the queue for certain, and that nobody has done or may have done.
@@ -72,7 +59,7 @@ final class Judge {
     }
 
     private List<Operation> of(String object, Kind kind) {
-        return operations.stream().filter(operation -> operation.kind() == kind && operation.object().equals(object)).toList();
+        return history.operations().stream().filter(operation -> operation.kind() == kind && operation.object().equals(object)).toList();
     }
 
     /// Compares.
@@ -82,7 +69,7 @@ final class Judge {
     /// @return how many acknowledged operations are lost or contradicted, at least
     long judge(boolean isRestRead, Consumer<String> complaint) {
         long wrong = 0;
-        Map<String, List<Operation>> byObject = operations.stream().collect(Collectors.groupingBy(Operation::object));
+        Map<String, List<Operation>> byObject = history.operations().stream().collect(Collectors.groupingBy(Operation::object));
         for (Map.Entry<String, List<Operation>> entry : byObject.entrySet()) {
             String object = entry.getKey();
             try {

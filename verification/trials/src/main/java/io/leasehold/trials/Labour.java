@@ -141,11 +141,16 @@ final class Labour {
             throw new AssertionError("nobody interrupts this thread", e);
         }
         if (job != null) {
-            history.call(thread, Kind.DEQUEUE, JOBS, call -> {
-                history.amend(call, job.value(), NONE);
-                return job.acknowledge() ? job.value() : NONE;
-            });
+            acknowledge(history, thread, job);
         }
+    }
+
+    /// Returns the job's value, or [Operation#NONE] if it has gone to another.
+    static long acknowledge(CallHistory history, int client, Delivery<Long> job) {
+        return history.call(client, Kind.DEQUEUE, JOBS, call -> {
+            history.amend(call, job.value(), NONE);
+            return job.acknowledge() ? job.value() : NONE;
+        });
     }
 
     private void operate(RemoteHashMap<Long, Long> map, int thread, Random random) {
@@ -169,7 +174,7 @@ final class Labour {
         });
     }
 
-    private static long orNone(@Nullable Long value) {
+    static long orNone(@Nullable Long value) {
         return value == null ? NONE : value;
     }
 }

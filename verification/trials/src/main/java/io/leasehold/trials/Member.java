@@ -2,26 +2,26 @@ package io.leasehold.trials;
 
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.Child;
-import io.leasehold.testkit.history.Operation;
+import io.leasehold.trials.driver.CallHistory;
 import java.io.IOException;
-import java.util.List;
+import java.util.function.Supplier;
 
 /// A place among the clients, taken by one process after the other. For one thread.
 final class Member implements AutoCloseable {
     private final int number;
     private final Link link;
     private final Fault fault;
-    private final Disturbances disturbances;
+    private final Supplier<Diary> diaries;
     private Child child;
     private Diary diary;
     private int processes;
 
-    Member(int number, Link link, Fault fault, Disturbances disturbances) throws IOException {
+    Member(int number, Link link, Fault fault, Disturbances disturbances, CallHistory history) throws IOException {
         this.number = number;
         this.link = link;
         this.fault = fault;
-        this.disturbances = disturbances;
-        diary = new Diary(number, disturbances);
+        diaries = () -> new Diary(number, disturbances, history);
+        diary = diaries.get();
         child = start();
     }
 
@@ -59,16 +59,12 @@ final class Member implements AutoCloseable {
     }
 
     /// Puts a new process in the place of one that has died.
-    ///
-    /// @return what the dead one had done
-    List<Operation> replace() throws IOException, InterruptedException {
+    void replace() throws IOException, InterruptedException {
         if (!diary.awaitEnd()) {
             throw new IllegalStateException("the pipe of " + child.describe() + " does not end");
         }
-        List<Operation> done = diary.takeOperations();
-        diary = new Diary(number, disturbances);
+        diary = diaries.get();
         child = start();
-        return done;
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.trials.driver.TrialProcess;
 import java.time.Duration;
 
 /// A session with the structures of one bout.
@@ -30,7 +31,7 @@ record Tools(Session session, RemoteHashMap<Long, Long> map, RemoteQueue<Long> f
         Session session = Session.connect(node, SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)));
         try {
             Leasehold client = Leasehold.on(session);
-            AccessPath path = Paths.ofThisProcess();
+            AccessPath path = TrialProcess.accessPath();
             return new Tools(session, client.map("map " + bout, Codec.LONG, Codec.LONG).options(MAP).path(path).open(),
                     client.queue("fifo " + bout, Codec.LONG).options(FIFO).path(path).open(),
                     client.queue("jobs " + bout, Codec.LONG).options(FIFO.acknowledged(VISIBILITY)).path(path).open());

@@ -4,7 +4,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rig.Child;
 import io.leasehold.rig.TestNode;
 import io.leasehold.testkit.Await;
-import io.leasehold.testkit.history.Operation;
+import io.leasehold.trials.driver.CallHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class Torture implements AutoCloseable {
     private final Findings findings;
     private final Disturbances disturbances = new Disturbances();
     private final List<Member> crew = new ArrayList<>();
-    private final List<Operation> ofTheDead = new ArrayList<>();
+    private final CallHistory history = new CallHistory(System::nanoTime, _ -> { });
     private @Nullable Node node;
     private int bout;
 
@@ -94,6 +94,7 @@ final class Torture implements AutoCloseable {
             Node now = node == null ? Node.start() : node;
             node = now;
             bout++;
+            history.clear();
             bout(now, Math.min(plan.roundsPerBout, plan.rounds - findings.rounds));
             progress.accept(findings.progress(plan.rounds));
         }
@@ -105,7 +106,7 @@ final class Torture implements AutoCloseable {
         while (crew.size() < plan.clients) {
             // Two at a time: more would hold up each other, and their sessions would end before they have begun.
             Link link = crew.size() % 2 == 0 ? Link.TCP : Link.SHARED_MEMORY;
-            Member next = new Member(crew.size(), link, plan.fault, disturbances);
+            Member next = new Member(crew.size(), link, plan.fault, disturbances, history);
             crew.add(next);
             next.work(now.address, bout);
             await("clients work", () -> crew.stream().filter(member -> !member.isAtWork()).count() < 2);
@@ -189,7 +190,7 @@ final class Torture implements AutoCloseable {
 
     private void replace(Member dead, Node now) throws IOException, InterruptedException {
         take(dead.diary());
-        ofTheDead.addAll(dead.replace());
+        dead.replace();
         dead.work(now.address, bout);
     }
 
@@ -222,14 +223,9 @@ final class Torture implements AutoCloseable {
 
     /// @param left the node, if it is still there
     private void judge(@Nullable Node left) throws InterruptedException {
-        List<Operation> operations = new ArrayList<>(ofTheDead);
-        ofTheDead.clear();
-        for (Member member : crew) {
-            take(member.diary());
-            operations.addAll(member.diary().takeOperations());
-        }
-        findings.answers += operations.stream().filter(operation -> !operation.isPending()).count();
-        Judge judge = new Judge(operations);
+        crew.forEach(member -> take(member.diary()));
+        findings.answers += history.operations().stream().filter(operation -> !operation.isPending()).count();
+        Judge judge = new Judge(history);
         if (left != null) {
             try (Tools tools = Tools.open(left.address, Link.TCP, bout)) {
                 judge.readRest(tools, plan.redeliveryTimeout);

@@ -3,6 +3,7 @@ package io.leasehold.trials;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.testkit.history.Operation;
+import io.leasehold.trials.driver.CallHistory;
 import io.leasehold.trials.driver.CallState;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,8 @@ import org.junit.jupiter.api.Test;
 /// What clients did is judged when all have said that they rest, and how long they waited by how many were struck.
 final class DiaryTest {
     private final Disturbances disturbances = new Disturbances();
-    private final Diary diary = new Diary(0, disturbances);
+    private final CallHistory history = new CallHistory(System::nanoTime, _ -> { });
+    private final Diary diary = new Diary(0, disturbances, history);
 
     private long nanos = 1000;
 
@@ -39,7 +41,7 @@ final class DiaryTest {
         nanos += 100;
         hear(called(), answered());
         assertThat(diary.longestStallNanos()).isEqualTo(200);
-        assertThat(diary.takeOperations()).map(Operation::isPending).containsExactlyInAnyOrder(true, false);
+        assertThat(history.operations()).map(Operation::isPending).containsExactlyInAnyOrder(true, false);
     }
 
     /// Who takes over from one that was struck may be struck as well, and then others wait twice.
@@ -75,6 +77,6 @@ final class DiaryTest {
         hear(Diary.RESTS);
         assertThat(diary.rests()).isTrue();
         assertThat(diary.works()).isFalse();
-        assertThat(diary.takeOperations()).hasSize(1);
+        assertThat(history.operations()).hasSize(1);
     }
 }

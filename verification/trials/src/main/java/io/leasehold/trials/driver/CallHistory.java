@@ -78,6 +78,12 @@ public final class CallHistory {
         return List.copyOf(byId.values());
     }
 
+    /// Forgets all calls, while nobody makes any.
+    public void clear() {
+        byId.clear();
+        met.clear();
+    }
+
     /// The target that carries out [#MAP_CALLS] at one key.
     public static <K> ToLongFunction<Operation> on(Map<K, Long> map, K key) {
         return call -> switch (call.kind()) {

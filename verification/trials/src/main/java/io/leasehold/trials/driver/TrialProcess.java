@@ -1,13 +1,14 @@
 package io.leasehold.trials.driver;
 
 import com.google.common.base.Splitter;
+import io.leasehold.structures.AccessPath;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine;
 
-/// What the main methods of the trials and of their child processes share.
+/// How a process of a trial is set up, talks to its parent, and ends.
 public final class TrialProcess {
     private static final int CRASHED = 3;
     // The JDK forgets the level of a logger that nobody refers to.
@@ -21,6 +22,12 @@ public final class TrialProcess {
         Runtime.getRuntime().addShutdownHook(
                 new Thread(() -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
         System.exit(new CommandLine(command).execute(arguments));
+    }
+
+    /// The default for about every other process, and one-sided for the rest. With the default alone, hardly any would die within a
+    /// one-sided write.
+    public static AccessPath accessPath() {
+        return Long.bitCount(ProcessHandle.current().pid()) % 2 == 0 ? AccessPath.AUTOMATIC : AccessPath.ONE_SIDED;
     }
 
     /// The library warns of every session and connection that ends, which is routine in a trial.

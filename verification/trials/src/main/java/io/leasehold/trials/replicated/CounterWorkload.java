@@ -17,7 +17,7 @@ final class CounterWorkload implements Workload {
 
     private final List<RemoteAtomicLong> counters;
     private final Report report;
-    private CallHistory history = new CallHistory(System::nanoTime, _ -> { });
+    private final CallHistory history = new CallHistory(System::nanoTime, _ -> { });
 
     CounterWorkload(TestCluster nodes, Report report) {
         this.report = report;
@@ -27,7 +27,7 @@ final class CounterWorkload implements Workload {
 
     @Override
     public List<BooleanSupplier> begin(int round) {
-        history = new CallHistory(System::nanoTime, _ -> { });
+        history.clear();
         long before = report.increments;
         return counters.stream().<BooleanSupplier>map(counter -> () -> {
             history.call(counters.indexOf(counter), Kind.FETCH_AND_ADD, NAME, _ -> counter.getAndIncrement() - before);

@@ -31,7 +31,7 @@ final class MapWorkload implements Workload {
     private final Report report;
     /// What decides the values of earlier rounds' keys: the last read of each as a write, and the writes that may yet take effect.
     private final List<Operation> settled = new ArrayList<>();
-    private CallHistory history = new CallHistory(System::nanoTime, _ -> { });
+    private final CallHistory history = new CallHistory(System::nanoTime, _ -> { });
     private List<String> keys = List.of();
 
     MapWorkload(TestCluster nodes, int clients, SplittableRandom seeds, Report report) {
@@ -49,7 +49,7 @@ final class MapWorkload implements Workload {
 
     @Override
     public List<BooleanSupplier> begin(int round) {
-        history = new CallHistory(System::nanoTime, _ -> { });
+        history.clear();
         keys = IntStream.range(0, KEYS).mapToObj(key -> round + "/" + key).toList();
         return IntStream.range(0, maps.size()).mapToObj(client -> stepOf(client, seeds.split())).toList();
     }

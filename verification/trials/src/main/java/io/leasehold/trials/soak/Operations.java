@@ -12,8 +12,8 @@ import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.Subscription;
-import io.leasehold.trials.Paths;
 import io.leasehold.trials.driver.EventOrder;
+import io.leasehold.trials.driver.TrialProcess;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +51,7 @@ final class Operations {
     /// @param losesWrites injects a fault: the client acknowledges some writes that it has not made
     Operations(Leasehold client, boolean losesWrites) {
         this.losesWrites = losesWrites;
-        AccessPath path = Paths.ofThisProcess();
+        AccessPath path = TrialProcess.accessPath();
         cache = client.cache("cache", Codec.LONG, Codec.BYTES).maximumBytes(CACHE_BYTES).failIfLost().path(path).open();
         IntFunction<MapBuilder<Long, byte[]>> values = map -> client.map("values-" + map, Codec.LONG, Codec.BYTES).path(path);
         maps = List.of(values.apply(0).open(), values.apply(1).open(), values.apply(2).events().open(), cache.asMap());
