@@ -1,7 +1,10 @@
 package io.leasehold.trials;
 
-import java.util.ArrayList;
-import java.util.List;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import java.util.HashMap;
+import java.util.Map;
 
 /// When which process was kept from working, and how many were struck: the time of a process that was stopped is not that of a
 /// survivor, and a survivor may have to wait for each who was struck. Thread-safe.
@@ -9,19 +12,13 @@ final class Disturbances {
     /// The number of the node.
     static final int NODE = -1;
 
-    private final List<Disturbance> all = new ArrayList<>();
+    /// For each process, when it was disturbed.
+    private final Map<Integer, RangeSet<Long>> all = new HashMap<>();
     /// Since all survivors had last gone on.
     private int struck;
 
-    private static final class Disturbance {
-        private final int process;
-        private final long fromNanos;
-        private long untilNanos = Long.MAX_VALUE;
-
-        private Disturbance(int process, long fromNanos) {
-            this.process = process;
-            this.fromNanos = fromNanos;
-        }
+    private RangeSet<Long> of(int process) {
+        return all.computeIfAbsent(process, _ -> TreeRangeSet.create());
     }
 
     /// A process is about to be killed or stopped.
@@ -41,28 +38,21 @@ final class Disturbances {
 
     /// The process is about to be disturbed.
     synchronized void begin(int process) {
-        all.add(new Disturbance(process, System.nanoTime()));
+        of(process).add(Range.greaterThan(System.nanoTime()));
     }
 
     /// It can go on now.
     synchronized void end(int process) {
-        all.stream().filter(one -> one.process == process).forEach(one -> one.untilNanos = Math.min(one.untilNanos, System.nanoTime()));
+        of(process).remove(Range.atLeast(System.nanoTime()));
     }
 
     /// How long a client had nothing to wait for but other clients: the time from `fromNanos` to `untilNanos`, from the end of the
     /// last disturbance of the node on; none if the client was itself disturbed.
     synchronized long undisturbed(int client, long fromNanos, long untilNanos) {
-        long from = fromNanos;
-        for (Disturbance one : all) {
-            if (one.fromNanos < untilNanos && one.untilNanos > fromNanos) {
-                if (one.process == client) {
-                    return 0;
-                }
-                if (one.process == NODE) {
-                    from = Math.max(from, one.untilNanos);
-                }
-            }
+        Range<Long> wait = Range.closed(fromNanos, untilNanos);
+        if (of(client).intersects(wait)) {
+            return 0;
         }
-        return Math.max(0, untilNanos - from);
+        return untilNanos - of(NODE).subRangeSet(wait).asRanges().stream().mapToLong(Range::upperEndpoint).max().orElse(fromNanos);
     }
 }

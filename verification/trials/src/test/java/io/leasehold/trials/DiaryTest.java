@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.trials.driver.CallHistory;
 import io.leasehold.trials.driver.CallState;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,22 @@ final class DiaryTest {
         hear(called(), answered());
         assertThat(diary.longestStallNanos()).isEqualTo(200);
         assertThat(history.operations()).map(Operation::isPending).containsExactlyInAnyOrder(true, false);
+    }
+
+    @Test
+    void aStallCountsFromTheEndOfTheNodesPause_andNotForAPausedClient() {
+        long before = System.nanoTime() - 1;
+        long later = before + Duration.ofHours(1).toNanos();
+        disturbances.begin(1);
+        assertThat(disturbances.undisturbed(0, before, later)).isEqualTo(later - before);
+        assertThat(disturbances.undisturbed(1, before, later)).isZero();
+        disturbances.begin(Disturbances.NODE);
+        assertThat(disturbances.undisturbed(0, before, later)).isZero();
+        long paused = System.nanoTime();
+        disturbances.end(Disturbances.NODE);
+        disturbances.end(1);
+        assertThat(disturbances.undisturbed(0, before, later)).isBetween(later - System.nanoTime(), later - paused);
+        assertThat(disturbances.undisturbed(1, later, later + 5)).isEqualTo(5);
     }
 
     /// Who takes over from one that was struck may be struck as well, and then others wait twice.

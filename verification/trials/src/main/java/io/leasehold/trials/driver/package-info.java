@@ -1,4 +1,4 @@
-/// The driver of the rehearsal and of its two presets, the replicated torture and the soak.
+/// What the trials share: the driver of their schedules, their processes, and the checks that several make.
 @NullMarked
 package io.leasehold.trials.driver;
 

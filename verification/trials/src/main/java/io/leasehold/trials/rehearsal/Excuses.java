@@ -30,7 +30,7 @@ final class Excuses {
     }
 
     void endAll() {
-        all.stream().map(Excuse::span).filter(span -> span.end() == Span.NEVER).forEach(Span::finish);
+        all.stream().map(Excuse::span).forEach(Span::finish);
     }
 
     /// Whether nothing but one such harm may have met a call from `begin`, and that has begun after `settled`.

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.locks.LockSupport;
@@ -122,23 +121,23 @@ final class MapUse<V> implements AutoCloseable {
                 V result = change.run(() -> map.computeIfAbsent(key, _ -> fresh), value -> versionOf(key, value) == version);
                 check(key, result, change.span.begin, null);
             }
-            case 11 -> Optional.ofNullable(read(key, () -> map.get(key))).ifPresent(seen -> {
-                Change change = write(key, Register.ABSENT);
-                if (change.run(() -> map.remove(key, seen), isRemoved -> isRemoved)) {
-                    check(key, seen, change.span.begin, change);
-                }
-            });
+            case 11 -> compareAndSet(key, Register.ABSENT, seen -> map.remove(key, seen));
             case 12 -> {
                 if (map.size() < 0 || (!map.containsKey(key) && map.containsValue(fresh))) {
                     throw new AssertionError("the map has a negative size, or a value that nobody has written");
                 }
             }
-            default -> Optional.ofNullable(read(key, () -> map.get(key))).ifPresent(seen -> {
-                Change change = write(key, version);
-                if (change.run(() -> map.replace(key, seen, value(key, version, seen)), isSet -> isSet)) {
-                    check(key, seen, change.span.begin, change);
-                }
-            });
+            default -> compareAndSet(key, version, seen -> map.replace(key, seen, value(key, version, seen)));
+        }
+    }
+
+    private void compareAndSet(int key, long version, Predicate<V> call) {
+        V seen = read(key, () -> map.get(key));
+        if (seen != null) {
+            Change change = write(key, version);
+            if (change.run(() -> call.test(seen), isSet -> isSet)) {
+                check(key, seen, change.span.begin, change);
+            }
         }
     }
 

@@ -30,8 +30,9 @@ final class Span {
         return end;
     }
 
+    /// Ends it now, unless it has ended.
     Span finish() {
-        end = now();
+        end = Math.min(end, now());
         return this;
     }
 

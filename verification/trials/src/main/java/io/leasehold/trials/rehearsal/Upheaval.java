@@ -21,12 +21,6 @@ final class Upheaval {
         span.finish();
     }
 
-    void end() {
-        if (span.end() == Span.NEVER) {
-            span.finish();
-        }
-    }
-
     boolean isComplete() {
         return isComplete;
     }

@@ -18,6 +18,6 @@ record Upheavals(List<Subject<?>> subjects) {
 
     /// Ends those that have lasted until the cluster is whole again.
     void endAll() {
-        subjects.forEach(subject -> subject.upheavals.forEach(Upheaval::end));
+        subjects.forEach(subject -> subject.upheavals.forEach(upheaval -> upheaval.span.finish()));
     }
 }

@@ -108,6 +108,6 @@ final class Worker<H extends AutoCloseable> {
         } catch (LeaseException e) {
             subject.lastFailure = e;
         }
-        destruction.end();
+        destruction.span.finish();
     }
 }

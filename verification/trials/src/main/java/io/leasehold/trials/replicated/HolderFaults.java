@@ -4,6 +4,7 @@ import io.leasehold.rig.Child;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
+import io.leasehold.trials.driver.FencedResource;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteLock;
+import io.leasehold.trials.driver.FencedResource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -9,11 +9,10 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassTransform;
-import java.lang.classfile.CodeTransform;
-import java.lang.classfile.instruction.InvokeInstruction;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Objects;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /// What durable nodes do wrong on purpose, to show that the trials notice.
 public enum Mutant {
@@ -56,21 +55,11 @@ public enum Mutant {
 
     private static String plant(PlantedFault fault, Path directory) throws IOException {
         String resource = fault.type().replace('.', '/') + ".class";
-        AtomicBoolean isPlanted = new AtomicBoolean();
-        CodeTransform change = (code, element) -> {
-            if (element instanceof InvokeInstruction call && call.name().equalsString(fault.call())) {
-                fault.change().make(code, call);
-                isPlanted.set(true);
-            } else {
-                code.with(element);
-            }
-        };
+        // The testkit is published, and keeps this method to itself.
+        Object change = ReflectionSupport.invokeMethod(ReflectionSupport.findMethod(PlantedFault.class, "transform").orElseThrow(), fault);
         ClassFile classFile = ClassFile.of(ClassFile.DebugElementsOption.DROP_DEBUG);
         byte[] faulty = classFile.transformClass(classFile.parse(Resources.toByteArray(Resources.getResource(resource))),
-                ClassTransform.transformingMethodBodies(method -> method.methodName().equalsString(fault.method()), change));
-        if (!isPlanted.get()) {
-            throw new IllegalStateException(fault.name() + " does not call " + fault.call() + " any more; say where the fault belongs now");
-        }
+                (ClassTransform) Objects.requireNonNull(change));
         MoreFiles.createParentDirectories(directory.resolve(resource));
         Files.write(directory.resolve(resource), faulty);
         return directory + File.pathSeparator + Jvm.CLASS_PATH;

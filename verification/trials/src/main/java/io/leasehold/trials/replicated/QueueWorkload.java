@@ -3,6 +3,7 @@ package io.leasehold.trials.replicated;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.trials.driver.Payload;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -33,26 +34,20 @@ final class QueueWorkload implements Workload {
         return nodes.connect().queue("queue", Codec.BYTES).capacity(CAPACITY).timeout(TestCluster.LONG).replicasOn(nodes.all()).open();
     }
 
-    private static byte[] element(long number) {
-        byte[] element = new byte[ELEMENT_BYTES];
-        Arrays.fill(element, (byte) number);
-        return ByteBuffer.wrap(element).putLong(number).array();
-    }
-
     @Override
     public List<BooleanSupplier> begin(int round) {
         return List.of(this::add, () -> added.get() - taken > BACKLOG && take());
     }
 
     private boolean add() {
-        boolean isAdded = producer.offer(element(added.get()));
+        boolean isAdded = producer.offer(Payload.of(0, added.get(), ELEMENT_BYTES));
         added.addAndGet(isAdded ? 1 : 0);
         return isAdded;
     }
 
     private boolean take() {
         byte[] element = consumer.poll();
-        if (!Arrays.equals(element, element(taken))) {
+        if (!Arrays.equals(element, Payload.of(0, taken, ELEMENT_BYTES))) {
             throw new AssertionError("the queue gave " + (element == null ? "nothing" : "element " + ByteBuffer.wrap(element).getLong())
                     + " in place of an intact element " + taken);
         }

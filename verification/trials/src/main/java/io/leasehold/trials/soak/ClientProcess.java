@@ -25,24 +25,16 @@ final class ClientProcess implements AutoCloseable {
     private volatile boolean isKilled;
     private volatile boolean hasEnded;
 
-    private ClientProcess(String name, Child child, Tally tally) {
-        this.name = name;
-        this.child = child;
+    ClientProcess(int number, String node, Link link, boolean losesWrites, Tally tally) throws IOException {
         this.tally = tally;
-    }
-
-    static ClientProcess start(int number, String node, Link link, boolean losesWrites, Tally tally) throws IOException {
-        Child child = Child.start(SoakClientMain.class, node, link, losesWrites);
-        ClientProcess client = new ClientProcess("client " + number + " (" + link + ")", child, tally);
-        Thread.ofPlatform().daemon().name("soak-responses-" + number).start(client::readResponses);
-        return client;
+        name = "client " + number + " (" + link + ")";
+        child = Child.start(SoakClientMain.class, node, link, losesWrites);
+        Thread.ofPlatform().daemon().name("soak-responses-" + number).start(this::readResponses);
     }
 
     private void readResponses() {
         try (BufferedReader output = child.output()) {
-            for (String line = output.readLine(); line != null; line = output.readLine()) {
-                dispatch(line);
-            }
+            output.lines().forEach(this::dispatch);
             throw new IOException("its output ended");
         } catch (IOException | RuntimeException e) {
             // A kill may cut the last line short.

@@ -1,5 +1,6 @@
 package io.leasehold.trials.soak;
 
+import com.google.common.base.Stopwatch;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -114,11 +115,11 @@ final class Driver {
             return response.isAcknowledged();
         });
         // What a dead consumer had received comes back only after the visibility timeout.
-        long lastNanos = System.nanoTime();
-        while (!tally.hasFindings() && !hasPassed(lastNanos,
-                ledger.queue().owed().isEmpty() ? Operations.VISIBILITY.plusSeconds(1) : Operations.VISIBILITY.multipliedBy(10))) {
+        Stopwatch quiet = Stopwatch.createStarted();
+        while (!tally.hasFindings() && quiet.elapsed().compareTo(
+                ledger.queue().owed().isEmpty() ? Operations.VISIBILITY.plusSeconds(1) : Operations.VISIBILITY.multipliedBy(10)) <= 0) {
             if (consume()) {
-                lastNanos = System.nanoTime();
+                quiet.reset().start();
             }
         }
         if (!tally.hasFindings() && !ledger.queue().owed().isEmpty()) {
@@ -128,17 +129,13 @@ final class Driver {
 
     /// Nothing is disturbed any more, so a handle that keeps failing has not recovered.
     private void insist(String what, Attempt attempt) throws InterruptedException {
-        long startNanos = System.nanoTime();
+        Stopwatch watch = Stopwatch.createStarted();
         while (!tally.hasFindings() && !attempt.succeeds()) {
-            if (hasPassed(startNanos, Plan.HANG)) {
+            if (watch.elapsed().compareTo(Plan.HANG) > 0) {
                 tally.find(process + " cannot " + what + " after the last disturbance");
             }
             Thread.sleep(PACE);
         }
-    }
-
-    private static boolean hasPassed(long startNanos, Duration time) {
-        return System.nanoTime() - startNanos > time.toNanos();
     }
 
     private int ownKey(int index) {

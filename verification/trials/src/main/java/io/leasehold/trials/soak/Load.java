@@ -1,5 +1,6 @@
 package io.leasehold.trials.soak;
 
+import io.leasehold.trials.driver.Payload;
 import java.util.List;
 import java.util.Random;
 

@@ -13,6 +13,7 @@ import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.Subscription;
 import io.leasehold.trials.driver.EventOrder;
+import io.leasehold.trials.driver.Payload;
 import io.leasehold.trials.driver.TrialProcess;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -5,6 +5,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.trials.driver.Payload;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 

@@ -34,7 +34,7 @@ final class Targets implements AutoCloseable {
 
     void startClient(int number) throws IOException {
         boolean usesTcp = number % 2 == 0;
-        clients.set(number, ClientProcess.start(number, usesTcp ? relay.address() : cluster.node(0).endpoint().toString(),
+        clients.set(number, new ClientProcess(number, usesTcp ? relay.address() : cluster.node(0).endpoint().toString(),
                 usesTcp ? Link.TCP : Link.SHARED_MEMORY, plan.losesWrites(), tally));
     }
 

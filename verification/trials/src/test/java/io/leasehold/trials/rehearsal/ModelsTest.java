@@ -95,7 +95,7 @@ final class ModelsTest {
         assertThat(possible()).containsExactly(0L, 2L, 3L);
         restore.complete();
         assertThat(possible()).containsExactly(2L);
-        shake(null).end();
+        shake(null).span.finish();
         assertThat(possible()).containsExactly(0L, 2L);
         put(4);
         assertThat(possible()).containsExactly(4L);
@@ -145,7 +145,7 @@ final class ModelsTest {
         assertThat(excused(subject, 0, Span.now())).isEqualTo(failures);
 
         excuses.endAll();
-        upheavals.getLast().end();
+        upheavals.getLast().span.finish();
         long later = Span.now() + Excuses.GRACE_NANOS;
         assertThat(excused(subject, 0, later)).as("an old handle").isEqualTo(subject.recreates ? List.of() : List.of(gone));
         if (subject.replicas == 0) {

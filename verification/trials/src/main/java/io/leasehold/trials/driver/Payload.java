@@ -1,4 +1,4 @@
-package io.leasehold.trials.soak;
+package io.leasehold.trials.driver;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -6,13 +6,13 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 
 /// Values whose every byte follows from their owner, their version and their length, so that a reader detects any damage.
-final class Payload {
-    static final int BYTES_MIN = 32;
+public final class Payload {
+    public static final int BYTES_MIN = 32;
 
     private Payload() {
     }
 
-    static byte[] of(long owner, long version, int bytes) {
+    public static byte[] of(long owner, long version, int bytes) {
         byte[] value = new byte[bytes];
         new SplittableRandom(Objects.hash(owner, version, bytes)).nextBytes(value);
         ByteBuffer.wrap(value).putLong(version);
@@ -22,7 +22,7 @@ final class Payload {
     /// Returns the version of a value.
     ///
     /// @throws IllegalStateException if the value is damaged or has another owner
-    static long version(long owner, byte[] value) {
+    public static long version(long owner, byte[] value) {
         long version = value.length < BYTES_MIN ? -1 : ByteBuffer.wrap(value).getLong();
         if (version < 0 || !Arrays.equals(value, of(owner, version, value.length))) {
             throw new IllegalStateException("a value of " + value.length + " bytes for " + owner + " is damaged: version " + version);
