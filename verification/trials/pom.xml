@@ -50,7 +50,7 @@
       <version>${slf4j.version}</version>
       <scope>runtime</scope>
     </dependency>
-    <!-- What judges the histories. -->
+    <!-- What judges the histories. It brings the assertions of JUnit. -->
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-testkit</artifactId>

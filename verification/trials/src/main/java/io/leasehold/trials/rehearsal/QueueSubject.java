@@ -15,6 +15,7 @@ import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -53,17 +54,15 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
     void use(RemoteQueue<String> queue, User user) throws InterruptedException {
         long id = Values.nextVersion();
         switch (user.random().nextInt(16)) {
-            case 0, 1, 2, 3 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
-                    .run(() -> queue.offer(values.text(0, id, user.random())), isAdded -> isAdded);
-            case 4 -> parcels.add(user.number(), List.of(id), Duration.ZERO)
-                    .run(() -> queue.async().offer(values.text(0, id, user.random())).join(), isAdded -> isAdded);
+            case 0, 1, 2, 3 -> offer(user, id, queue::offer);
+            case 4 -> offer(user, id, text -> queue.async().offer(text).join());
             case 5 -> take(user, BATCH, () -> {
                 List<String> taken = new ArrayList<>();
                 queue.drainTo(taken, BATCH);
                 return taken;
             });
             case 6 -> take(user, 1, () -> Stream.ofNullable(queue.poll()).toList());
-            case 12 -> offerPatiently(queue, user, id);
+            case 12 -> offer(user, id, text -> Boolean.TRUE.equals(interruptibly(() -> queue.offer(text, 50, TimeUnit.MILLISECONDS))));
             case 13 -> {
                 List<Long> ids = List.of(id, Values.nextVersion());
                 // A small queue might fill up midway.
@@ -108,10 +107,9 @@ final class QueueSubject extends Subject<RemoteQueue<String>> {
         return taken;
     }
 
-    private void offerPatiently(RemoteQueue<String> queue, User user, long id) {
-        boolean _ = parcels.add(user.number(), List.of(id), Duration.ZERO).run(
-                () -> Boolean.TRUE.equals(interruptibly(() -> queue.offer(values.text(0, id, user.random()), 50, TimeUnit.MILLISECONDS))),
-                isAdded -> isAdded);
+    private void offer(User user, long id, Predicate<String> call) {
+        String text = values.text(0, id, user.random());
+        boolean _ = parcels.add(user.number(), List.of(id), Duration.ZERO).run(() -> call.test(text), isAdded -> isAdded);
     }
 
     interface Blocking<T> {

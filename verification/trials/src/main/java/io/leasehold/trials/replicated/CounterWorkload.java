@@ -1,5 +1,7 @@
 package io.leasehold.trials.replicated;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.testkit.history.Linearizability;
@@ -39,10 +41,7 @@ final class CounterWorkload implements Workload {
     public void check() {
         List<Operation> increments = history.operations();
         report.increments += increments.size();
-        long value = counters.getFirst().get();
-        if (value != report.increments) {
-            throw new AssertionError("the counter is " + value + " after " + report.increments + " acknowledged increments");
-        }
+        assertEquals(report.increments, counters.getFirst().get(), "the counter is not the number of acknowledged increments");
         Linearizability.check(increments, Specification.WORD);
     }
 }

@@ -72,17 +72,15 @@ final class MapWorkload implements Workload {
         };
     }
 
-    private Operation read(String key) {
-        long invokedNanos = System.nanoTime();
-        long value = maps.getLast().getOrDefault(key, NONE);
-        return new Operation(maps.size(), Kind.GET, key, NONE, NONE, value, invokedNanos, System.nanoTime());
+    private void read(String key) {
+        history.call(maps.size(), Kind.GET, key, CallHistory.on(maps.getLast(), key));
     }
 
     @Override
     public void check() {
-        List<Operation> operations = new ArrayList<>(history.operations());
-        List<Operation> reads = keys.stream().map(this::read).toList();
-        operations.addAll(reads);
+        keys.forEach(this::read);
+        List<Operation> operations = history.operations();
+        List<Operation> reads = operations.stream().filter(operation -> operation.client() == maps.size()).toList();
         Linearizability.checkEach(operations, Specification.MAP_ENTRY);
         reads.forEach(read -> settled.add(new Operation(read.client(), Kind.SET, read.object(), read.result(), NONE, NONE,
                 read.invokedNanos(), read.returnedNanos())));
@@ -95,8 +93,9 @@ final class MapWorkload implements Workload {
     /// Checks that the keys of all rounds have kept their values through the later ones.
     @Override
     public void checkAllRounds() {
-        List<Operation> operations = new ArrayList<>(settled);
-        settled.stream().map(Operation::object).distinct().map(this::read).forEach(operations::add);
-        Linearizability.checkEach(operations, Specification.MAP_ENTRY);
+        history.clear();
+        settled.stream().map(Operation::object).distinct().forEach(this::read);
+        settled.addAll(history.operations());
+        Linearizability.checkEach(settled, Specification.MAP_ENTRY);
     }
 }

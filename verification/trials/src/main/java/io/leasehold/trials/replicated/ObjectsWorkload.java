@@ -1,5 +1,7 @@
 package io.leasehold.trials.replicated;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.MutableGraph;
 import io.leasehold.rig.TestCluster;
@@ -77,9 +79,7 @@ final class ObjectsWorkload implements Workload {
     }
 
     private static void expect(String what, Object found, Object expected) {
-        if (!found.equals(expected)) {
-            throw new AssertionError("an object is not linearizable: it gave the " + what + " " + found + " instead of " + expected);
-        }
+        assertEquals(expected, found, "an object is not linearizable, as shown by its " + what);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.leasehold.trials.replicated;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.RemoteQueue;
@@ -58,9 +60,6 @@ final class QueueWorkload implements Workload {
     @Override
     public void check() {
         report.elements = taken;
-        int size = consumer.size();
-        if (size != added.get() - taken) {
-            throw new AssertionError("the queue has " + size + " elements after " + added + " were added and " + taken + " taken");
-        }
+        assertEquals(added.get() - taken, consumer.size(), "the queue has a wrong size after " + added + " elements were added");
     }
 }

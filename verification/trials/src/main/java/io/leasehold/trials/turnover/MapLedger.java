@@ -1,5 +1,7 @@
 package io.leasehold.trials.turnover;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.google.common.base.Verify;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Lists;
@@ -8,10 +10,8 @@ import io.leasehold.structures.RemoteHashMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /// Changes a range of keys that nobody else writes, and compares each result with what was acknowledged before. Not thread-safe.
 final class MapLedger {
@@ -37,17 +37,17 @@ final class MapLedger {
         int index = random.nextInt(keys.size());
         int key = keys.get(index);
         switch (random.nextInt(8)) {
-            case 0 -> compare(key, map.remove(key), acknowledged.remove(key));
+            case 0 -> assertEquals(acknowledged.remove(key), map.remove(key), "key " + key);
             case 1 -> {
                 // A batch returns nothing, so it would cover up a loss.
                 List<Integer> batch = keys.subList(index, Math.min(keys.size(), index + BATCH));
                 verify(map, batch);
                 putAll(batch);
             }
-            case 2, 3 -> compare(key, map.get(key), acknowledged.get(key));
+            case 2, 3 -> assertEquals(acknowledged.get(key), map.get(key), "key " + key);
             default -> {
                 String value = nextValue(key);
-                compare(key, map.put(key, value), acknowledged.put(key, value));
+                assertEquals(acknowledged.put(key, value), map.put(key, value), "key " + key);
             }
         }
         return true;
@@ -75,10 +75,6 @@ final class MapLedger {
 
     private void verify(RemoteHashMap<Integer, String> handle, List<Integer> batch) {
         Map<Integer, String> found = handle.getAll(batch);
-        batch.forEach(key -> compare(key, found.get(key), acknowledged.get(key)));
-    }
-
-    private static void compare(int key, @Nullable String found, @Nullable String expected) {
-        Verify.verify(Objects.equals(found, expected), "key %s has %s, but %s was acknowledged", key, found, expected);
+        batch.forEach(key -> assertEquals(acknowledged.get(key), found.get(key), "key " + key));
     }
 }

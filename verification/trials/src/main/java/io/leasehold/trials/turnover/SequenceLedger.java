@@ -1,13 +1,13 @@
 package io.leasehold.trials.turnover;
 
-import com.google.common.base.Verify;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.structures.RemoteQueue;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /// Draws numbers from a replicated counter, and passes them through a replicated queue that is never empty. Not thread-safe.
 final class SequenceLedger {
@@ -24,21 +24,17 @@ final class SequenceLedger {
     }
 
     boolean step() {
-        compare("the counter", counter.incrementAndGet(), ++drawn);
+        assertEquals(++drawn, counter.incrementAndGet(), "the counter");
         queue.add(drawn);
         if (drawn > BACKLOG) {
-            compare("the queue", queue.poll(), ++taken);
+            assertEquals(++taken, queue.poll(), "the queue");
         }
         return true;
     }
 
     void verifyThrough(Leasehold client) {
-        compare("the counter", client.counter("counter").open().get(), drawn);
-        compare("the queue", List.copyOf(client.queue("queue", Codec.LONG).open()),
-                LongStream.rangeClosed(taken + 1, drawn).boxed().toList());
-    }
-
-    private static void compare(String what, @Nullable Object found, Object expected) {
-        Verify.verify(expected.equals(found), "%s gives %s instead of %s", what, found, expected);
+        assertEquals(drawn, client.counter("counter").open().get(), "the counter");
+        assertEquals(LongStream.rangeClosed(taken + 1, drawn).boxed().toList(), List.copyOf(client.queue("queue", Codec.LONG).open()),
+                "the queue");
     }
 }
