@@ -14,6 +14,8 @@ public final class EventOrder {
     private EventOrder() {
     }
 
+    /// Listens to a map.
+    ///
     /// @param versionOf gives the version of a key's value or of its absence, and throws if the value is damaged
     /// @param complaint gets what is wrong, since a listener cannot throw to a caller
     public static <K, V> Subscription follow(RemoteHashMap<K, V> map, ToLongBiFunction<K, @Nullable V> versionOf,
