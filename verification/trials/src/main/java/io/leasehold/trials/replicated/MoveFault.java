@@ -5,7 +5,6 @@ import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
-import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -56,10 +55,7 @@ enum MoveFault {
         round.details().accept((this == KILL_OF_ALL ? "all" : "node " + victim) + (moving.isDone() ? " after a move" : " in a move"));
         Duration length = Duration.ofMillis(round.random().nextInt(LENGTH_MILLIS_MIN, LENGTH_MILLIS_MAX));
         switch (this) {
-            case PAUSE -> {
-                nodes.node(victim).child().pause(length);
-                Await.until(TestCluster.LONG, "the pause is over", () -> !nodes.node(victim).child().isPaused());
-            }
+            case PAUSE -> round.pause(victim, length);
             case ISOLATION -> {
                 nodes.network().isolate(victim, round.random().nextBoolean());
                 Thread.sleep(length);

@@ -1,9 +1,7 @@
 package io.leasehold.trials.replicated;
 
 import com.google.common.primitives.Ints;
-import io.leasehold.rig.Child;
 import io.leasehold.rig.TestCluster;
-import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -28,9 +26,7 @@ final class ProcessFaults {
     }
 
     static void pause(Round round, boolean hitsLeader) {
-        Child victim = round.nodes().node(round.victim(hitsLeader)).child();
-        victim.pause(Duration.ofMillis(round.random().nextInt(PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX)));
-        Await.until(TestCluster.LONG, "the pause is over", () -> !victim.isPaused());
+        round.pause(round.victim(hitsLeader), Duration.ofMillis(round.random().nextInt(PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX)));
     }
 
     /// Waits until the partition has had its effect, which shows that no route leads round it.

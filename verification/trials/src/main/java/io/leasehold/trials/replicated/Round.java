@@ -5,6 +5,7 @@ import io.leasehold.testkit.Await;
 import io.leasehold.trials.driver.Clients;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -44,6 +45,12 @@ record Round(TestCluster nodes, RandomGenerator random, Clients clients, Report 
         nodes.network().separate(spare);
         awaitWrites();
         return spare;
+    }
+
+    /// Returns when the pause is over.
+    void pause(int node, Duration length) {
+        nodes.node(node).child().pause(length);
+        Await.until(TestCluster.LONG, "the pause is over", () -> !nodes.node(node).child().isPaused());
     }
 
     /// Removes a member, alive or dead, and adds a node with an empty directory in its place.
