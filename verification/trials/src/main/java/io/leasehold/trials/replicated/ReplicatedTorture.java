@@ -8,6 +8,7 @@ import io.leasehold.trials.driver.Clients;
 import io.leasehold.trials.driver.Harness;
 import io.leasehold.trials.driver.Journal;
 import io.leasehold.trials.driver.TrialDriver;
+import io.leasehold.trials.driver.TrialProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,16 +20,12 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.stream.Stream;
 
 /// Strikes a durable cluster once in each round while clients work, and checks after each what they were told. The first failure ends it.
 public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     private static final Duration PACE = Duration.ofMillis(20);
     private static final int OPERATIONS_BEFORE_MAX = 6;
-    // The JDK forgets the level of a logger that nobody refers to.
-    private static final Logger CLIENT_LOG = Logger.getLogger("io.leasehold");
 
     private final Plan plan;
     private final Journal journal;
@@ -75,8 +72,7 @@ public final class ReplicatedTorture implements Harness<Strike>, AutoCloseable {
     ///
     /// @param progress gets a line for each round
     public static Report run(Plan plan, Consumer<String> progress) throws IOException {
-        // Each client would report each connection that it loses and regains.
-        CLIENT_LOG.setLevel(Level.SEVERE);
+        TrialProcess.muteWarnings();
         Path root = Files.createTempDirectory("leasehold-torture");
         Journal journal = Journal.fromNow();
         Report report;
