@@ -55,7 +55,7 @@ final class ArrivalsTest {
                 assertThat(arrivals.await()).isEmpty();
                 client.write(ByteBuffer.wrap(new byte[] {2, 3}));
                 List<Arrivals.Arrival> spoken = arrivals.await();
-                assertThat(spoken).singleElement().satisfies(one -> assertThat(one.first.array()).containsExactly(1, 2));
+                assertThat(spoken).singleElement().satisfies(one -> assertThat(one.first.getShort(0)).isEqualTo((short) 0x0201));
                 assertThat(spoken.getFirst().channel.socket().getInputStream().read()).isEqualTo(3);
                 spoken.getFirst().close();
             }
