@@ -32,6 +32,8 @@ public final class DurableNodes implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    /// Each waits 10 s, and three new JVMs on busy cores may need longer to elect a leader.
+    private static final int FORMING_ATTEMPTS = 6;
 
     private final Path directory;
     private final List<ChildProcess> processes = new CopyOnWriteArrayList<>();
@@ -90,9 +92,17 @@ public final class DurableNodes implements AutoCloseable {
 
     /// Three replicas, or as many as the cluster has members. It waits for a cluster that is still forming.
     public static int replicasFor(Leasehold client) {
-        // A look-up waits for the catalogue's leader, which the list of members does not.
-        client.describe("any");
-        return Math.min(3, client.members().list().size());
+        for (int attempt = 1; ; attempt++) {
+            try {
+                // A look-up waits for the catalogue's leader, which the list of members does not.
+                client.describe("any");
+                return Math.min(3, client.members().list().size());
+            } catch (NodeUnavailableException e) {
+                if (attempt == FORMING_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /// Starts the nodes, each with the `common` arguments besides its own.
