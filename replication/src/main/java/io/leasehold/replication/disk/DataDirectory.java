@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /// ```
 /// lock                          locked while a node runs
 /// identity                      the format, the node and its cluster
+/// provenance                    what tells this directory from a copy, and what the node remembers of the other members
 /// groups/ID/current/            a group's term, vote, members and log, as Ratis keeps them
 /// groups/ID/sm/snapshot.T_I     its state after entry I of term T
 /// watermarks/N                  the least that those files must hold; format 1 has none
@@ -41,9 +42,11 @@ public final class DataDirectory implements AutoCloseable {
 
     private final Path root;
     private final FileChannel lock;
+    private final ProvenanceFile provenance;
     private volatile DirectoryIdentity identity;
 
-    private DataDirectory(Path root, FileChannel lock, DirectoryIdentity identity) {
+    private DataDirectory(Path root, FileChannel lock, DirectoryIdentity identity) throws IOException {
+        provenance = ProvenanceFile.read(root);
         this.root = root;
         this.lock = lock;
         this.identity = identity;
@@ -209,6 +212,16 @@ public final class DataDirectory implements AutoCloseable {
 
     public DirectoryIdentity identity() {
         return identity;
+    }
+
+    /// As it was when the directory was opened.
+    public ProvenanceFile provenance() {
+        return provenance;
+    }
+
+    /// Whether the files were copied or put back since the last run. The rollback of a whole file system does not show here.
+    public boolean isCopy() {
+        return provenance.isCopy();
     }
 
     /// Changes the identity on the disk.
