@@ -420,9 +420,11 @@ public final class Proposer {
         Entry entry = new Entry(term, timeMicros, node.room().applyAsLong(group),
                 namesTerm ? Stream.concat(Stream.of(new Entry.Term(node.random().nextLong(1, Long.MAX_VALUE))), items.stream()).toList()
                         : items);
+        byte[] bytes = entry.encode();
+        replica.snapshots().throttle(bytes.length);
         RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(server.getId())
                 .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
-                .setMessage(new Replica.Proposed(entry, UnsafeByteOperations.unsafeWrap(entry.encode()))).build();
+                .setMessage(new Replica.Proposed(entry, UnsafeByteOperations.unsafeWrap(bytes))).build();
         try {
             List<NodeAnswer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
                     : List.of();

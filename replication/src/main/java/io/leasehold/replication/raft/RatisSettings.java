@@ -65,9 +65,8 @@ final class RatisSettings {
         Log.setLogMetadataEnabled(properties, false);
         // The default, on which durability rests: without it a follower acknowledges a repeated append before its sync.
         Log.setAppendEntriesComposeEnabled(properties, true);
-        // Each snapshot shrinks the log, but a follower that lags a little should not need it.
+        // Each snapshot shrinks the log, as far as its schedule says.
         Log.setPurgeGap(properties, 1);
-        Log.setPurgePreservationLogNum(properties, 16);
         // A node has several groups, each with buffers and a cache of its own.
         Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(2L * ENTRY_BYTES));
         Log.setWriteBufferSize(properties, SizeInBytes.valueOf(2L * ENTRY_BYTES + Long.BYTES));

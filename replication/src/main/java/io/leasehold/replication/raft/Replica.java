@@ -276,7 +276,7 @@ public final class Replica extends BaseStateMachine {
                 authorisedNanos = OptionalLong.of(node.clock().getAsLong());
             }
         }
-        snapshots().noteEntry(bytes.size());
+        snapshots().noteEntry(logged.getIndex(), bytes.size());
         cache.noteEntry(bytes.size());
         updateLastAppliedTermIndex(logged.getTerm(), logged.getIndex());
         return answers;
@@ -319,11 +319,11 @@ public final class Replica extends BaseStateMachine {
     ///
     /// @param purge deletes the log up to an index
     void snapshotIfDue(LongConsumer purge) {
-        if (snapshots().isDue() && lock.tryLock()) {
+        if (machine instanceof GroupStateMachine seen && snapshots().isDue(seen) && lock.tryLock()) {
             try {
                 GroupStateMachine now = machine;
-                if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue())) {
-                    snapshots().start(now.capture(), getLastAppliedTermIndex(), purge);
+                if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue(now))) {
+                    snapshots().start(now, getLastAppliedTermIndex(), purge);
                 }
             } finally {
                 lock.unlock();
@@ -342,7 +342,7 @@ public final class Replica extends BaseStateMachine {
                 return true;
             }
             GroupStateMachine now = machine;
-            if (now == null || isStopped || isExporting() || snapshots().isWriting() || snapshots().isDue()) {
+            if (now == null || isStopped || isExporting() || snapshots().isWriting() || snapshots().isDue(now)) {
                 return false;
             }
             export.start(now, node.tables()::holdsTooMuchForImages);

@@ -19,7 +19,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -36,15 +36,12 @@ import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The snapshot of one replica: it comes from the leader, or a thread of its own writes it while entries are applied. Thread-safe.
-///
-/// One is due when the log since the last is as long as that was. Disk use and the time of a restart are thus linear in the data.
 final class Snapshots implements StateMachineStorage {
     private static final System.Logger LOG = System.getLogger(Snapshots.class.getName());
-    private static final long LOG_BYTES_MIN = 2L * RatisSettings.SEGMENT_BYTES;
     /// As much as the longest value.
     private static final long OVERDUE_BYTES = 64 << 20;
-    /// Replaying an entry takes about as long as loading so many bytes more.
-    private static final int ENTRY_BYTES = 256;
+    /// Writes that outrun a snapshot go on at 5 MB a second.
+    private static final long THROTTLE_NANOS_PER_BYTE = 200;
     /// Less than the leader waits for a response.
     private static final Duration LOAD_WAIT = Duration.ofSeconds(30);
     private static final Duration COVER_PAUSE = Duration.ofSeconds(5);
@@ -52,7 +49,7 @@ final class Snapshots implements StateMachineStorage {
     private final Path directory;
     private final Path draft;
     private final DurabilityBarrier promises;
-    private final AtomicLong logBytes = new AtomicLong();
+    private final SnapshotSchedule schedule = new SnapshotSchedule();
     private volatile @Nullable SingleFileSnapshotInfo latest;
     /// The latest, if that was found damaged.
     private volatile @Nullable SingleFileSnapshotInfo damaged;
@@ -84,7 +81,8 @@ final class Snapshots implements StateMachineStorage {
         }
         latest = describe(stored.getFirst(), stored.getFirst().storedDigest());
         SnapshotFile.read(stored.getFirst().file(), machine::load);
-        logBytes.set(0);
+        schedule.noteCapture(machine.sizeBytes());
+        schedule.noteFile(Files.size(stored.getFirst().file()));
         return stored.getFirst().position();
     }
 
@@ -203,8 +201,16 @@ final class Snapshots implements StateMachineStorage {
         return false;
     }
 
-    void noteEntry(int bytes) {
-        logBytes.addAndGet((long) ENTRY_BYTES + bytes);
+    void noteEntry(long index, int bytes) {
+        schedule.noteEntry(index, bytes);
+    }
+
+    /// Delays an entry of this length if the log outruns the snapshot that is being written.
+    void throttle(int bytes) {
+        Thread last = writer;
+        if (last != null && last.isAlive() && schedule.isOutrun()) {
+            LockSupport.parkNanos(THROTTLE_NANOS_PER_BYTE * bytes);
+        }
     }
 
     boolean isWriting() {
@@ -212,35 +218,31 @@ final class Snapshots implements StateMachineStorage {
         return last != null && last.isAlive();
     }
 
-    boolean isDue() {
-        return !isWriting() && (isWanted || excessBytes() >= 0);
+    boolean isDue(GroupStateMachine machine) {
+        return !isWriting() && (isWanted || schedule.excessBytes(machine.sizeBytes()) >= 0);
     }
 
     /// Whether it cannot wait for the end of a long command, whose pieces it would have to write too.
-    boolean isOverdue() {
-        return isWanted || excessBytes() >= OVERDUE_BYTES;
-    }
-
-    private long excessBytes() {
-        SingleFileSnapshotInfo known = latest;
-        return logBytes.get() - Math.max(LOG_BYTES_MIN, known == null ? 0 : known.getFile().getFileSize());
+    boolean isOverdue(GroupStateMachine machine) {
+        return isWanted || schedule.excessBytes(machine.sizeBytes()) >= OVERDUE_BYTES;
     }
 
     /// Writes a snapshot in the background.
     ///
     /// @param purge deletes the log up to an index
-    void start(Image image, TermIndex position, LongConsumer purge) {
-        long coveredBytes = logBytes.getAndSet(0);
+    void start(GroupStateMachine machine, TermIndex position, LongConsumer purge) {
+        Image image = machine.capture();
+        schedule.noteCapture(machine.sizeBytes());
         boolean wasWanted = isWanted;
         isWanted = false;
         writer = Threads.daemon("leasehold-snapshot").start(() -> {
             try {
                 write(image);
                 if (publish(position, StoredSnapshot.digestOf(draft))) {
-                    purge.accept(position.getIndex());
+                    purge.accept(schedule.purgeIndex(position.getIndex()));
                 }
             } catch (CancellationException _) {
-                logBytes.addAndGet(coveredBytes);
+                schedule.noteCancellation();
                 if (wasWanted) {
                     want();
                 }
@@ -280,6 +282,7 @@ final class Snapshots implements StateMachineStorage {
         snapshot.take(draft, digest);
         promises.orStop(() -> promises.watermark().keepSnapshot(position.getIndex()));
         latest = describe(snapshot, digest);
+        schedule.noteFile(Files.size(snapshot.file()));
         snapshot.deleteOthers();
         return true;
     }

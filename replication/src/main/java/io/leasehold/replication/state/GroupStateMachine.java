@@ -191,6 +191,11 @@ public final class GroupStateMachine {
                 || (contents instanceof Structures structures && structures.objects().stream().anyMatch(ObjectReplicaState::hasSpareLanes));
     }
 
+    /// An estimate of what a snapshot would hold. Any thread may ask.
+    public long sizeBytes() {
+        return kept.answerBytes() + (contents instanceof Structures structures ? structures.sizeBytes() : bookkeeping.bytes());
+    }
+
     /// Whether it has only some pieces of a long command.
     public boolean isAmidCommand() {
         return !pieces.isEmpty();

@@ -263,6 +263,10 @@ public final class ObjectReplicaState extends ReplicaState {
         kept.flush();
     }
 
+    long keptBytes() {
+        return kept.answerBytes();
+    }
+
     boolean hasSpareLanes() {
         return kept.hasSpareLanes();
     }

@@ -48,6 +48,7 @@ final class ResponseCache {
     private long heapBytes;
     private long forgottenMicros = -1;
     private volatile boolean hasSpareLanes;
+    private volatile long answerBytes;
 
     /// @param answer empty if it is long
     /// @param countedBytes its length, but 0 for a failure: the text of that may differ between replicas, which must all forget the same
@@ -125,6 +126,12 @@ final class ResponseCache {
     void flush() {
         charge.set(heapBytes);
         hasSpareLanes = byLane.size() > SPARE_LANES;
+        answerBytes = bytes - (long) LANE_BYTES * byLane.size();
+    }
+
+    /// The length of the answers after the last entry. Any thread may ask.
+    long answerBytes() {
+        return answerBytes;
     }
 
     /// Whether [#forgetSpare] will have something to do. Any thread may ask.

@@ -72,6 +72,12 @@ public final class Structures extends GroupContents {
         return bySlot.values().stream().mapToLong(held -> EMPTY_BYTES + held.storedBytes()).sum();
     }
 
+    /// What the structures hold, with the answers that objects keep for retries.
+    long sizeBytes() {
+        return bySlot.values().stream()
+                .mapToLong(held -> held.storedBytes() + (held instanceof ObjectReplicaState object ? object.keptBytes() : 0)).sum();
+    }
+
     @Override
     long bookkeepingBytes() {
         return count * STRUCTURE_HEAP_BYTES;
