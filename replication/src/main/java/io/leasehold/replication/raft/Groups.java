@@ -72,6 +72,7 @@ public final class Groups implements AutoCloseable {
     private final Peers peers;
     private final GroupContext node;
     private final LeaderTransferTargets successors;
+    private final ReplicaRestarts restarts;
     private final RaftServer server;
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
@@ -90,6 +91,7 @@ public final class Groups implements AutoCloseable {
         this.data = data;
         this.peers = peers;
         this.node = node;
+        restarts = new ReplicaRestarts(node.timeouts(), node.clock());
         successors = new LeaderTransferTargets(data.identity().node(), peers, node.timeouts(), node.clock());
         try {
             server = RaftServer.newBuilder().setServerId(Names.peer(data.identity().node(), data.identity().generation()))
@@ -275,6 +277,9 @@ public final class Groups implements AutoCloseable {
                 || (!founders.isEmpty() && members(known).isEmpty() && known.nextIndex() == 0)) {
             try {
                 if (known != null) {
+                    if (!restarts.tryRestart(group, known.replica().isDismissed() || members(known).isEmpty())) {
+                        return;
+                    }
                     stop(group);
                     GroupFiles.recover(data.root(), group, data.identity());
                 }

@@ -32,6 +32,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -66,6 +67,7 @@ public final class Replica extends BaseStateMachine {
     /// `null` until Ratis has opened the directory.
     private volatile @Nullable Storage storage;
     private volatile boolean isStopped;
+    private volatile boolean isDismissed;
     private volatile @Nullable Export lastExport;
 
     private record Storage(DurabilityBarrier promises, Snapshots snapshots) {
@@ -365,6 +367,16 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
         node.activity().note();
+    }
+
+    @Override
+    public void notifyServerShutdown(RoleInfoProto role, boolean isWholeServer) {
+        isDismissed = !isWholeServer;
+    }
+
+    /// Whether Ratis has closed it because an election has shown that it is no member.
+    boolean isDismissed() {
+        return isDismissed;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.leasehold.lease.DurableNode;
@@ -11,6 +12,7 @@ import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.testkit.Await;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.server.DivisionInfo;
@@ -41,6 +43,24 @@ final class ReplicaRacesTest {
             Await.until(LONG, "the node replaces the replica", () -> !closed.proposer().equals(groups.proposer(GROUP)));
             assertThat(map.put(1, 2)).as("a write needs both replicas").isOne();
             assertThat(follower.whenEnded()).isNotDone();
+        }
+    }
+
+    @Test
+    void aNodeWhoseReplicaKeepsClosingStops_andSaysWhy(@TempDir Path root) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(root, 1).timeouts(new Timeouts(Duration.ofMillis(200))).startAll()) {
+            cluster.connect().counter("visits").timeout(LONG).replicas(1).open().set(1);
+            DurableNode node = cluster.node(0).durable();
+            Map<?, ?> running = (Map<?, ?>) Wakeup.field(Groups.class, "running").get(Wakeup.field(node.getClass(), "groups").get(node));
+
+            for (int round = 0; round < 10 && !node.whenEnded().isDone(); round++) {
+                RunningReplica closed = (RunningReplica) running.get(GROUP);
+                closed.stop();
+                closed.division().close();
+                Await.until(LONG, "the node reacts",
+                        () -> node.whenEnded().isDone() || (running.get(GROUP) instanceof RunningReplica next && !next.equals(closed)));
+            }
+            assertThatThrownBy(() -> node.whenEnded().getNow(null)).hasMessageContaining("group 1 has failed again");
         }
     }
 
