@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Remembers what the other members last said of themselves. Thread-safe.
 final class PeerMonitor {
@@ -35,7 +34,7 @@ final class PeerMonitor {
     private final Peers peers;
     private final WallClocks clocks;
     private final Supplier<Optional<Groups>> groups;
-    private final LongSupplier heapRoom;
+    private final PeerRooms rooms;
     private final LongSupplier clock;
     private final long startNanos;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
@@ -46,13 +45,11 @@ final class PeerMonitor {
 
     /// @param sinceNanos since when the node has responded each time
     /// @param support empty unless it was asked for
-    /// @param heapLeadBytes how much more room its Java heap has than this node's. What this node applies meanwhile, that one mostly does
-    ///                      too, so the difference stays true for longer than the room.
-    private record Heard(long roomBytes, long heapLeadBytes, long sinceNanos, Optional<NodeAnswer.Support> support) {
+    private record Heard(long sinceNanos, Optional<NodeAnswer.Support> support) {
     }
 
-    PeerMonitor(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, LongSupplier heapRoom, LongSupplier clock) {
-        this.heapRoom = heapRoom;
+    PeerMonitor(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, PeerRooms rooms, LongSupplier clock) {
+        this.rooms = rooms;
         this.self = self;
         this.peers = peers;
         this.clocks = clocks;
@@ -69,6 +66,7 @@ final class PeerMonitor {
         List<Integer> members = peers.holders(Place.CATALOGUE.group());
         heard.keySet().retainAll(members);
         misses.keySet().retainAll(members);
+        rooms.retain(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
                 Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects));
@@ -91,11 +89,12 @@ final class PeerMonitor {
             Heard before = heard.get(node);
             if (status.isPresent()) {
                 misses.remove(node);
-                heard.put(node, new Heard(status.get().roomBytes(), askHeapLead(node, before),
-                        before != null ? before.sinceNanos : clock.getAsLong(),
+                rooms.note(node, status.get().roomBytes(), askHeapRoom(node), lackingBytes(node, status.get()));
+                heard.put(node, new Heard(before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
             } else {
                 heard.remove(node);
+                rooms.noteSilence(node);
                 if (misses.merge(node, 1, Integer::sum) == MISSES_PER_WARNING) {
                     LOG.log(Level.WARNING, "node {0} does not respond to node {1}, or belongs to another cluster", String.valueOf(node),
                             String.valueOf(self));
@@ -109,14 +108,21 @@ final class PeerMonitor {
     }
 
     /// A node of 0.3.0 tells neither its time nor this.
-    private long askHeapLead(int node, @Nullable Heard before) {
+    private OptionalLong askHeapRoom(int node) {
         try {
             byte[] request = new Request(peers.cluster(), 0, new Request.HeapRoom()).encode();
             return clocks.hasRead(node) && peers.call(node, request, TIMEOUT).answer() instanceof NodeAnswer.Value(long roomBytes)
-                    ? roomBytes - heapRoom.getAsLong() : 0;
+                    ? OptionalLong.of(roomBytes) : OptionalLong.empty();
         } catch (LeaseException _) {
-            return before == null ? 0 : before.heapLeadBytes;
+            return OptionalLong.empty();
         }
+    }
+
+    private long lackingBytes(int node, NodeAnswer.Status status) {
+        Layout layout = peers.layout();
+        return groups.get().stream().flatMap(all -> all.progress().stream()).filter(own -> layout.holders(own.group()).contains(node))
+                .mapToLong(own -> own.storedBytes() - status.replicas().stream().filter(other -> other.group() == own.group())
+                        .mapToLong(NodeAnswer.Progress::storedBytes).sum()).sum();
     }
 
     private List<Integer> voters() {
@@ -186,14 +192,8 @@ final class PeerMonitor {
         return last != null && last.support.filter(support -> !support.suspendedGroups().contains(group)).isPresent();
     }
 
-    /// The least room on this node's Java heap, and in the memory and on the heaps of the group's other nodes that respond.
+    /// The least room in the memory and on the Java heaps of a group's nodes.
     long roomBytes(int group) {
-        long ownBytes = heapRoom.getAsLong();
-        long least = ownBytes;
-        for (int node : peers.layout().holders(group)) {
-            Heard last = heard.get(node);
-            least = last == null ? least : Math.min(least, Math.min(last.roomBytes, ownBytes + last.heapLeadBytes));
-        }
-        return least;
+        return rooms.leastBytes(peers.layout().holders(group));
     }
 }

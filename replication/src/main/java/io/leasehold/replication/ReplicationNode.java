@@ -87,6 +87,7 @@ public final class ReplicationNode implements DurableNode {
     private final NodeOptions options;
     private final Tls tls;
     private final Footprint footprint;
+    private final HeapGuard heap = new HeapGuard(Budget.OF_PROCESS);
     private final Timeouts timeouts;
     private final Health health;
     private final Activity activity;
@@ -228,7 +229,7 @@ public final class ReplicationNode implements DurableNode {
         Session applier = connect(guard.applier());
         NamedMemory _ = askOwnNode(() -> applier.openOrCreate(Request.TARGET, Long.BYTES));
         Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
-        Tables memory = new Tables(applier, node.ledger().payer(""), pacing, random, this::requireFit);
+        Tables memory = new Tables(applier, node.ledger().payer(""), pacing, random, this::requireFit, this::requireHeap);
         tables = memory;
         // Only the members that take no stream need it.
         Supplier<Session> own = Suppliers.memoize(() -> connect(AccessPolicy.NODE_PRINCIPAL));
@@ -243,14 +244,14 @@ public final class ReplicationNode implements DurableNode {
         others.bindTo(data.identity().cluster());
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
         Budget budget = node.ledger().budget();
-        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), budget::storedRoom,
-                options.clock());
+        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups),
+                new PeerRooms(this::roomBytes, budget::storedRoom, options.clock()), options.clock());
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
         this.admission = admission;
         GroupContext surroundings = new GroupContext(memory, objects, options.clock(), neighbours::majorityMicros, random,
-                group -> Math.min(roomBytes(), neighbours.roomBytes(group)), timeouts,
+                neighbours::roomBytes, timeouts,
                 neighbours::areAllCurrent, health::condition, activity, this::fail);
         Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), neighbours, health, timeouts, options.clock(),
                 activity, this::fail);
@@ -375,6 +376,13 @@ public final class ReplicationNode implements DurableNode {
         Peers others = peers;
         if (storedBytes > footprint.limitBytes() && others != null) {
             throw footprint.tooSmall(storedBytes, data, others);
+        }
+    }
+
+    private void requireHeap(long unchargedBytes) {
+        if (heap.isOutgrown(unchargedBytes)) {
+            throw Footprint.heapTooSmall(Budget.OF_PROCESS.heapBytes(), Objects.requireNonNull(tables).storedBytes(), data,
+                    Objects.requireNonNull(peers));
         }
     }
 

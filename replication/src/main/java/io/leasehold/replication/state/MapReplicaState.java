@@ -37,6 +37,7 @@ public final class MapReplicaState extends TableReplicaState {
     private final ByteBuffer shortRow = ByteBuffer.allocate(SHORT_ROW_BYTES);
     /// It stays empty unless the map has events.
     private final EventLog log;
+    private final Tables tables;
     private final Charge expiryCharge;
     private long count;
     private long expiryBytes;
@@ -47,6 +48,7 @@ public final class MapReplicaState extends TableReplicaState {
     MapReplicaState(Entry.Attach origin, Tables tables) {
         super(origin, tables);
         log = new EventLog(LOG_ID, tables.payer(), spec().name());
+        this.tables = tables;
         expiryCharge = tables.payer().charge(Purpose.EXPIRY, spec().name());
     }
 
@@ -214,7 +216,10 @@ public final class MapReplicaState extends TableReplicaState {
         if (spec().hasEvents()) {
             log.skip(Longs.fromByteArray(records.get()));
         }
-        rows.load(records, (key, row) -> index(key, Row.expiryMicros(row)));
+        rows.load(records, (key, row) -> {
+            index(key, Row.expiryMicros(row));
+            tables.requireHeap(expiryBytes);
+        });
         expiryCharge.set(expiryBytes);
     }
 }

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -43,6 +44,8 @@ public final class ObjectReplicaState extends ReplicaState {
     private static final int SLICE = 64;
     /// What an image keeps of a change besides the bytes that this has replaced.
     private static final int CHANGE_BYTES = 128;
+    /// A state of short items takes up to so many times the length of its snapshot.
+    private static final long HEAP_BYTES_PER_BYTE = 8;
 
     private final Tables tables;
     private final ObjectHost host;
@@ -404,7 +407,12 @@ public final class ObjectReplicaState extends ReplicaState {
             header = records.get();
         }
         kept.load(header, records);
-        Chunks chunks = new Chunks(records);
+        AtomicLong readBytes = new AtomicLong();
+        Chunks chunks = new Chunks(() -> {
+            byte[] chunk = records.get();
+            tables.requireHeap(HEAP_BYTES_PER_BYTE * readBytes.addAndGet(chunk.length));
+            return chunk;
+        });
         Instance<?, ?, ?> empty = instance;
         Throwable failure = null;
         try {
@@ -412,7 +420,7 @@ public final class ObjectReplicaState extends ReplicaState {
         } catch (Exception | Error e) {
             failure = e;
         }
-        // This throws if the file is damaged, which is no fault of the type.
+        // This throws if the file is damaged or the heap too small, which is no fault of the type.
         long unread = chunks.skipRest();
         if (empty != null && (failure != null || unread > 0)) {
             suspend(failure != null ? "restoring it failed" : "its type has left " + unread + " bytes of its snapshot unread", failure);

@@ -85,6 +85,10 @@ public final class Structures extends GroupContents {
 
     @Override
     void advance(ApplyContext now) {
+        // A group that knows itself to be full only shrinks, and its replicas must stay up for that.
+        if (now.roomBytes() > 0) {
+            tables.requireHeap(0);
+        }
         if (now.forgetsEarly()) {
             objects().forEach(object -> object.forgetSpare(now.timeMicros));
         }

@@ -38,12 +38,20 @@ public final class Tables {
     private final Pacing pacing;
     private final RandomGenerator random;
     private final LongConsumer onFull;
+    private final LongConsumer heapCheck;
     private final AtomicLong storedBytes = new AtomicLong();
     private volatile boolean isClosed;
 
+    /// Tables whose use of the Java heap nobody checks.
+    public Tables(Session session, Payer payer, Pacing pacing, RandomGenerator random, LongConsumer onFull) {
+        this(session, payer, pacing, random, onFull, _ -> { });
+    }
+
     /// @param session the only one that may write replicas
     /// @param onFull is told what the replicas store when the node has no room for more, and throws if waiting is of no use
-    public Tables(Session session, Payer payer, Pacing pacing, RandomGenerator random, LongConsumer onFull) {
+    /// @param heapCheck see [#requireHeap]
+    public Tables(Session session, Payer payer, Pacing pacing, RandomGenerator random, LongConsumer onFull, LongConsumer heapCheck) {
+        this.heapCheck = heapCheck;
         this.onFull = onFull;
         this.session = session;
         this.payer = payer;
@@ -71,6 +79,13 @@ public final class Tables {
         while (holdsTooMuchForImages() && isOpen.getAsBoolean() && !isClosed) {
             Uninterruptibles.sleepUninterruptibly(IMAGE_POLL);
         }
+    }
+
+    /// Throws if the replicas have outgrown the Java heap.
+    ///
+    /// @param unchargedBytes what a structure that is loading may have taken of it so far
+    void requireHeap(long unchargedBytes) {
+        heapCheck.accept(unchargedBytes);
     }
 
     void noteGrowth(long bytes) {

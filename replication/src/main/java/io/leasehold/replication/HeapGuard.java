@@ -1,0 +1,40 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.internal.ledger.Budget;
+
+/// Notices that replicas outgrow the Java heap, while the node can still say so. A replica cannot refuse what its group has taken without
+/// it. Thread-safe.
+///
+/// The ledger only estimates, and the heap may also be an application's. So both must be full.
+final class HeapGuard {
+    private static final double FULL_SHARE = 0.75;
+    /// It asks for a collection only when the replicas have grown by this part of the heap since the last.
+    private static final int STEP_PART = 32;
+
+    private final Budget budget;
+    private long checkedBytes;
+
+    HeapGuard(Budget budget) {
+        this.budget = budget;
+    }
+
+    /// @param unchargedBytes what a structure that is loading may have taken besides
+    boolean isOutgrown(long unchargedBytes) {
+        long overdraftBytes = unchargedBytes - budget.bookkeepingRoom();
+        return overdraftBytes > 0 && seemsFull() && staysFull(overdraftBytes);
+    }
+
+    private boolean seemsFull() {
+        Runtime jvm = Runtime.getRuntime();
+        return (double) (jvm.totalMemory() - jvm.freeMemory()) / jvm.maxMemory() > FULL_SHARE;
+    }
+
+    private synchronized boolean staysFull(long overdraftBytes) {
+        if (Math.abs(overdraftBytes - checkedBytes) < budget.heapBytes() / STEP_PART) {
+            return false;
+        }
+        checkedBytes = overdraftBytes;
+        System.gc();
+        return seemsFull();
+    }
+}

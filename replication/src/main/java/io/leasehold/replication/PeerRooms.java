@@ -1,0 +1,72 @@
+package io.leasehold.replication;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/// Knows how much more the other members can store, in their memory and on their Java heaps. Thread-safe.
+///
+/// It keeps how much more room each has than this node. What this node applies meanwhile, that one mostly has to as well, so the
+/// difference stays true for longer than the room, and even while the member is down.
+final class PeerRooms {
+    /// A silent member counts for so long. That covers a restart, and a dead one does not limit the majority for good.
+    static final Duration SILENCE_MAX = Duration.ofMinutes(5);
+    /// A member that keeps up may have overdrawn its room by the entries in flight.
+    private static final long SLACK_BYTES = 4 << 20;
+
+    private final LongSupplier memoryRoom;
+    private final LongSupplier heapRoom;
+    private final LongSupplier clock;
+    private final Map<Integer, Lead> byNode = new ConcurrentHashMap<>();
+
+    /// @param canCatchUp whether the member surely had room for what it lacked
+    private record Lead(long memoryBytes, long heapBytes, boolean canCatchUp, long heardNanos) {
+    }
+
+    PeerRooms(LongSupplier memoryRoom, LongSupplier heapRoom, LongSupplier clock) {
+        this.memoryRoom = memoryRoom;
+        this.heapRoom = heapRoom;
+        this.clock = clock;
+    }
+
+    /// Notes the room that a member has just told.
+    ///
+    /// @param heapBytes empty if it has not told that
+    /// @param lackingBytes how much less its replicas store than this node's of the same groups
+    void note(int node, long memoryBytes, OptionalLong heapBytes, long lackingBytes) {
+        Lead last = byNode.get(node);
+        long heapLead = heapBytes.isPresent() ? heapBytes.getAsLong() - heapRoom.getAsLong() : last == null ? 0 : last.heapBytes;
+        if (last != null && lackingBytes > 0) {
+            // Room that it seems to have gained may be that of the data which it has yet to apply.
+            heapLead = Math.clamp(last.heapBytes, heapLead - lackingBytes, heapLead);
+        }
+        byNode.put(node, new Lead(memoryBytes - lackingBytes - memoryRoom.getAsLong(), heapLead,
+                lackingBytes - SLACK_BYTES <= Math.min(memoryBytes, heapBytes.orElse(memoryBytes)), clock.getAsLong()));
+    }
+
+    /// Refusing writes would not help a member that is too small already.
+    void noteSilence(int node) {
+        byNode.computeIfPresent(node,
+                (_, last) -> last.canCatchUp && clock.getAsLong() - last.heardNanos < SILENCE_MAX.toNanos() ? last : null);
+    }
+
+    void retain(List<Integer> members) {
+        byNode.keySet().retainAll(members);
+    }
+
+    /// The least room at this node and at `nodes`.
+    long leastBytes(List<Integer> nodes) {
+        long memoryLead = 0;
+        long heapLead = 0;
+        for (int node : nodes) {
+            if (byNode.get(node) instanceof Lead lead) {
+                memoryLead = Math.min(memoryLead, lead.memoryBytes);
+                heapLead = Math.min(heapLead, lead.heapBytes);
+            }
+        }
+        return Math.min(memoryRoom.getAsLong() + memoryLead, heapRoom.getAsLong() + heapLead);
+    }
+}

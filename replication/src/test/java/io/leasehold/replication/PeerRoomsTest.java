@@ -1,0 +1,38 @@
+package io.leasehold.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+final class PeerRoomsTest {
+    private static final long GIBIBYTE = 1 << 30;
+    private static final List<Integer> GROUP = List.of(0, 1);
+
+    private long ownBytes = 10 * GIBIBYTE;
+    private long nowNanos;
+    private final PeerRooms rooms = new PeerRooms(() -> ownBytes, () -> ownBytes, () -> nowNanos);
+
+    @Test
+    void aSilentMemberLimitsItsGroups_butNotForGood() {
+        rooms.note(1, 3 * GIBIBYTE, OptionalLong.empty(), GIBIBYTE);
+        rooms.noteSilence(1);
+        ownBytes -= GIBIBYTE;
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(GIBIBYTE);
+        assertThat(rooms.leastBytes(List.of(0, 2))).isEqualTo(ownBytes);
+        nowNanos += PeerRooms.SILENCE_MAX.toNanos();
+        rooms.noteSilence(1);
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
+    }
+
+    @Test
+    void lagIsNoRoom_andAMemberThatWasTooSmallAlreadyLimitsNothingOnceItIsDown() {
+        rooms.note(1, 10 * GIBIBYTE, OptionalLong.of(GIBIBYTE), 0);
+        ownBytes -= 2 * GIBIBYTE;
+        rooms.note(1, 10 * GIBIBYTE, OptionalLong.of(GIBIBYTE), 2 * GIBIBYTE);
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(-GIBIBYTE);
+        rooms.noteSilence(1);
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
+    }
+}
