@@ -3,10 +3,12 @@ package io.leasehold.replication;
 import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +46,25 @@ final class SlowLeaderTest {
                 Ledger.STALLED.release();
             }
             stall.join();
+            assertThat(removals).allSatisfy(removal -> assertThat(removal.join()).isEqualTo(DOCUMENT.length));
+        }
+    }
+
+    @Test
+    void theyAlsoWaitWhileTheOnlyReplicaDoesNotRun(@TempDir Path root) throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(384 << 20).over(Link.TCP);
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            cluster.node(0).advertiseRelay();
+            Leasehold client = cluster.startAll().connect();
+            Map<Integer, byte[]> map = client.map("documents", Codec.INT, Codec.BYTES).replicas(1).timeout(LONG).open();
+            IntStream.range(0, KEYS).forEach(key -> map.put(key, DOCUMENT));
+
+            cluster.node(0).pause();
+            long calls = client.session().roundTrips();
+            List<CompletableFuture<Integer>> removals = IntStream.range(0, KEYS)
+                    .mapToObj(key -> CompletableFuture.supplyAsync(() -> map.remove(key).length, threads)).toList();
+            Await.until(LONG, "the callers have asked in vain who leads", () -> client.session().roundTrips() >= calls + 3 * KEYS);
+            cluster.node(0).heal();
             assertThat(removals).allSatisfy(removal -> assertThat(removal.join()).isEqualTo(DOCUMENT.length));
         }
     }

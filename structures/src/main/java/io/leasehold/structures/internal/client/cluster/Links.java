@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -35,7 +36,8 @@ public final class Links {
     /// An open session, and the way to call its node.
     ///
     /// @param takesPremises true until the node has shown to be of 0.3.0 or earlier
-    public record Link(Session session, ResidentCaller caller, AtomicBoolean takesPremises) {
+    /// @param responses how many calls the node has responded to
+    public record Link(Session session, ResidentCaller caller, AtomicBoolean takesPremises, AtomicLong responses) {
     }
 
     private record Attempt(CompletableFuture<Link> link, int route, long startNanos) {
@@ -91,7 +93,7 @@ public final class Links {
             throw NodeUnavailableException.of("its address leads to another node, or to one without --data", null);
         }
         return new Link(session, (ResidentCaller) session.caller(session.open(Request.TARGET)).orElseThrow(),
-                new AtomicBoolean(true));
+                new AtomicBoolean(true), new AtomicLong());
     }
 
     /// Has the next attempt take another route, since this one leads to another cluster.

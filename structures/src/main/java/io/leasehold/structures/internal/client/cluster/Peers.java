@@ -219,24 +219,33 @@ public final class Peers {
         return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO));
     }
 
-    /// As [#call], but waits until `deadline` for as long as the node confirms that it leads `group`. To give up on a leader that is only
+    /// As [#call], but waits until `deadline` for as long as the node [may lead][#mayLead] `group`. To give up on a leader that is only
     /// slow would add to its load, and put the request in doubt.
     Response callLeader(int node, int group, byte[] request, Duration timeout, RetryDeadline deadline) {
         // The question takes the second half, so a silent node costs no more than `timeout`.
         Duration half = timeout.dividedBy(2).plusNanos(1);
         return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, half,
-                () -> deadline.isOver() || !leads(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
+                () -> deadline.isOver() || !mayLead(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
                         : Comparators.min(half, deadline.remaining())));
     }
 
     /// It asks on the link of the request, since another link says nothing about that one.
-    private static boolean leads(int node, Links.Link link, int group, Duration timeout) {
+    ///
+    /// The question may wait behind long responses, so other responses count instead. A group's only node need not respond at all, since a
+    /// retry could only queue up on the same link.
+    private boolean mayLead(int node, Links.Link link, int group, Duration timeout) {
+        long responses = link.responses().get();
         try {
             byte[] describe = new Request(0, 0, new Request.Describe()).encode();
             return callBySession(node, link, describe, timeout, () -> Duration.ZERO).answer() instanceof NodeAnswer.Status status
                     && status.replicas().stream().anyMatch(replica -> replica.group() == group && replica.leader() == node);
         } catch (LeaseException _) {
-            return false;
+            if (layout().holders(group).equals(List.of(node))) {
+                // The group may have moved since.
+                refresh();
+                return true;
+            }
+            return link.responses().get() != responses;
         }
     }
 
@@ -264,7 +273,9 @@ public final class Peers {
 
     private static Response callBySession(int node, Links.Link link, byte[] request, Duration timeout, Supplier<Duration> extension) {
         try {
-            return Response.decode(link.caller().callAndWait(Request.PROVIDER, request, true, timeout, extension));
+            byte[] response = link.caller().callAndWait(Request.PROVIDER, request, true, timeout, extension);
+            link.responses().incrementAndGet();
+            return Response.decode(response);
         } catch (IllegalStateException | LeaseExpiredException | NoSuchNameException | CapacityException e) {
             // These speak of the link, and not of the structure.
             throw NodeUnavailableException.of("node " + node + ": " + e.getMessage(), e);
