@@ -8,6 +8,9 @@ import com.google.common.collect.Multisets;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.provenance.AddressProbe;
+import io.leasehold.replication.provenance.Relocation;
+import io.leasehold.replication.provenance.Witnesses;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.client.cluster.Peers;
@@ -23,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /// Decides which cluster a node belongs to, before it starts any replica.
@@ -38,6 +40,7 @@ final class ClusterBootstrap {
     private final List<String> listed;
     private final String address;
     private String explained = "";
+    private boolean isAdmitted;
 
     /// @param listed the addresses that the node was started with; empty for a single node
     ClusterBootstrap(DataDirectory data, ClusterClient client, List<String> listed, String address) {
@@ -80,7 +83,7 @@ final class ClusterBootstrap {
     /// Checks a directory that has joined a cluster against the listed nodes.
     ///
     /// @throws UncheckedIOException if most of them belong to other clusters. Fewer may just have taken over the addresses of members.
-    void requireOwnCluster() {
+    private void requireOwnCluster() {
         long own = data.identity().cluster();
         long foreign = clusters().values().stream().filter(cluster -> cluster != 0 && cluster != own).count();
         if (own != 0 && 2 * foreign > listed.size()) {
@@ -104,19 +107,20 @@ final class ClusterBootstrap {
         }
     }
 
-    /// Notes the node's address in its directory. A copy has the ids of its original, so the other members could not tell the two apart.
+    /// Tries once to admit the directory at the node's address, and then asks the other members what they remember of it.
     ///
-    /// @param isOriginalAt whether another run of this member responds at an address
-    /// @throws UncheckedIOException if the directory was last used at another address, and that member still runs there
-    void requireNoOriginal(Predicate<String> isOriginalAt) {
-        String last = data.identity().address();
-        if (!last.isEmpty() && !last.equals(address) && isOriginalAt.test(last)) {
-            throw refusal("it is a copy of the directory of node " + data.identity().node() + ", which still runs at " + last
-                    + ". Stop that node to move it here; for a second cluster with the same data, use `dump --data` and `restore`");
+    /// @return false if it has to wait for other nodes
+    /// @throws UncheckedIOException if the node must not run on it
+    boolean tryAdmit(Relocation relocation, AddressProbe probe, Witnesses witnesses) {
+        if (!isAdmitted && relocation.tryAdmit(address, client.peers(), probe)) {
+            // Until now the node has learnt no layout, which would have led its clients to the originals.
+            client.peers().bindTo(data.identity().cluster());
+            if (data.identity().hasJoined()) {
+                witnesses.start(relocation.hasMoved(), this::requireOwnCluster);
+            }
+            isAdmitted = true;
         }
-        if (listed.size() > 1) {
-            data.update(identity -> identity.at(address));
-        }
+        return isAdmitted;
     }
 
     /// Tries once to found a cluster or to join one, and notes success in the directory.

@@ -68,9 +68,12 @@ final class GroupReconciler {
         Layout layout = catalogue.layout();
         if (layout.cluster() == 0) {
             found();
+            // No leader lets a member apply its log until that has told its new address.
+            client.peers().layout().member(self).filter(me -> isMe(me) && !me.address().equals(admission.address()))
+                    .ifPresent(this::isRegistered);
             return true;
         }
-        bindTo(layout);
+        bindTo(layout, catalogue.logged().cluster());
         rememberNewcomers(layout);
         Layout newest = client.peers().layout();
         Layout.Member me = newest.member(self).filter(member -> member.generation() == data.identity().generation()).orElse(null);
@@ -105,12 +108,12 @@ final class GroupReconciler {
         }
     }
 
-    private void bindTo(Layout layout) {
-        long known = data.identity().cluster();
-        if (known != 0 && known != layout.cluster()) {
+    private void bindTo(Layout layout, long origin) {
+        long known = data.identity().origin();
+        if (known != 0 && known != origin) {
             throw admission.refusal("its file `identity` and its groups belong to different clusters");
         }
-        data.update(identity -> identity.inCluster(layout.cluster(), identity.generation()));
+        data.update(identity -> identity.inCluster(layout.cluster(), identity.generation()).foundedAs(origin));
         client.peers().bindTo(layout.cluster());
         client.peers().learn(layout);
     }
@@ -146,7 +149,10 @@ final class GroupReconciler {
         if (me.directory() != 0 && me.directory() != directory) {
             throw admission.refusal("node " + self + " is a member with another data directory");
         }
-        if (me.directory() == 0 || !me.address().equals(admission.address())) {
+        // A single member's layout shows its present address even before that is logged.
+        List<Layout.Member> logged = groups.catalogue().logged().members();
+        String address = logged.size() == 1 && isMe(logged.getFirst()) ? logged.getFirst().address() : me.address();
+        if (me.directory() == 0 || !address.equals(admission.address())) {
             send(new Operation.Join(self, directory, admission.address()));
         }
         return me.directory() == directory;

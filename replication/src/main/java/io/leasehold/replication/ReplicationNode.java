@@ -6,7 +6,6 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
@@ -24,10 +23,15 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.provenance.AddressProbe;
+import io.leasehold.replication.provenance.Provenance;
+import io.leasehold.replication.provenance.Relocation;
+import io.leasehold.replication.provenance.Witnesses;
 import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.GroupContext;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Timeouts;
+import io.leasehold.replication.raft.VoteGuard;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.internal.backup.OfflineExporter;
@@ -61,6 +65,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -96,6 +101,8 @@ public final class ReplicationNode implements DurableNode {
     /// When the node may grant locks.
     private final long graceEndNanos;
     private final DataDirectory data;
+    private final Provenance provenance;
+    private final Relocation relocation;
     private final ObjectHost objects;
     private final ReplicaAccessPolicy guard;
     private final ReplicationProvider provider;
@@ -110,6 +117,7 @@ public final class ReplicationNode implements DurableNode {
     private volatile @Nullable Tables tables;
     private volatile @Nullable Peers peers;
     private volatile @Nullable ClusterBootstrap admission;
+    private volatile @Nullable Witnesses witnesses;
     private volatile @Nullable Groups groups;
     private volatile @Nullable Throwable failure;
 
@@ -146,6 +154,24 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
+        public long cluster() {
+            return relocation.cluster();
+        }
+
+        @Override
+        public CompletableFuture<byte[]> receive(Groups all, int group, Request.Raft raft) throws IOException {
+            provenance.noteCall();
+            if (raft.method() != VoteGuard.INTRODUCE) {
+                return all.receive(group, raft);
+            }
+            if (health.condition().isDiskHung()) {
+                // Each introduction could keep a thread.
+                throw new IOException("the disk of this node hangs");
+            }
+            return CompletableFuture.completedFuture(Objects.requireNonNull(witnesses).respond(raft.message()));
+        }
+
+        @Override
         public boolean takesMessageOf(long cluster) {
             return Objects.requireNonNull(admission).takesMessageOf(cluster);
         }
@@ -162,7 +188,7 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
-    private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, InstantSource wallClock,
+    private ReplicationNode(NodeOptions options, NodeSettings settings, DataDirectory data, List<String> members, InstantSource wallClock,
             RandomGenerator random, Timeouts timeouts) {
         tls = settings.tls();
         footprint = new Footprint(options.memoryBytes(), settings.pooledBytes());
@@ -171,6 +197,8 @@ public final class ReplicationNode implements DurableNode {
         activity = new Activity(options.clock());
         this.options = options;
         this.data = data;
+        provenance = new Provenance(data);
+        relocation = new Relocation(data, provenance, members);
         clocks = new WallClocks(options.node(), wallClock, options.clock());
         // An embedded node listens where no client of its last run can have found it.
         boolean isEmbedded = options.device().port() == 0 && options.device().host().equals("127.0.0.1");
@@ -183,6 +211,7 @@ public final class ReplicationNode implements DurableNode {
                 health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
+        closers.push(provenance::close);
         closers.push(node::close);
         closers.push(() -> {
             areSessionsClosed = true;
@@ -209,7 +238,7 @@ public final class ReplicationNode implements DurableNode {
         DataDirectory data = DataDirectory.open(directory, options.node(), random);
         ReplicationNode started;
         try {
-            started = new ReplicationNode(options, settings, data, wallClock, random,
+            started = new ReplicationNode(options, settings, data, members, wallClock, random,
                     Objects.requireNonNullElse(timeouts, new Timeouts(settings.electionTimeout())));
         } catch (RuntimeException | Error e) {
             data.close();
@@ -241,7 +270,6 @@ public final class ReplicationNode implements DurableNode {
         Peers others = new Peers(new Peers.Seeds(address -> own.get().companion(address), () -> listed,
                 number -> own.get().companion(members.get(number))), streams, options.clock());
         peers = others;
-        others.bindTo(data.identity().cluster());
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
         Budget budget = node.ledger().budget();
         PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups),
@@ -250,21 +278,23 @@ public final class ReplicationNode implements DurableNode {
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
         this.admission = admission;
+        Witnesses witnesses = new Witnesses(data, provenance, others,
+                new Witnesses.Member(() -> Optional.ofNullable(groups), number -> addresses(number, members)), timeouts, options.clock());
+        this.witnesses = witnesses;
         GroupContext surroundings = new GroupContext(memory, objects, options.clock(), neighbours::majorityMicros, random,
-                neighbours::roomBytes, timeouts,
-                neighbours::areAllCurrent, health::condition, activity, this::fail);
-        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), neighbours, health, timeouts, options.clock(),
+                neighbours::roomBytes, timeouts, neighbours::areAllCurrent, health::condition, activity, witnesses,
+                logged -> Relocation.publish(logged, data.identity()), this::fail);
+        Watchdog watchdog = new Watchdog(data, () -> Optional.ofNullable(groups), neighbours, witnesses, health, timeouts, options.clock(),
                 activity, this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
         data.migrate(admission::requireNoOldMember);
-        admission.requireNoOriginal(address -> isOriginalAt(address, own.get()));
-        if (data.identity().hasJoined()) {
-            admission.requireOwnCluster();
+        BooleanSupplier admit = admitting(admission, applier, witnesses);
+        if (admit.getAsBoolean() && data.identity().hasJoined()) {
             Groups _ = startGroups(others, surroundings);
         }
         Thread keeper = Threads.daemon("leasehold-keeper-" + self)
-                .start(() -> keep(admission, neighbours, client, streams, surroundings));
+                .start(() -> keep(admission, admit, neighbours, client, streams, surroundings));
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {
             // A group has failed while others were loading, so closing has missed the groups.
@@ -277,16 +307,20 @@ public final class ReplicationNode implements DurableNode {
         });
     }
 
-    private boolean isOriginalAt(String address, Session own) {
-        try {
-            Session other = own.companion(address);
-            return other.epoch() != own.epoch() && other.nodes().equals(own.nodes()) && other.isDurable()
-                    && new Peers(new Peers.Seeds(own::companion, own::nodes, _ -> other), options.clock())
-                            .describe(options.node(), timeouts.stall()).filter(said -> said.cluster() == data.identity().cluster())
-                            .isPresent();
-        } catch (LeaseException _) {
-            return false;
+    private BooleanSupplier admitting(ClusterBootstrap admission, Session own, Witnesses witnesses) {
+        AddressProbe probe = new AddressProbe(own, data, address -> Session.connect(address, sessionOf(AccessPolicy.NODE_PRINCIPAL), tls),
+                timeouts.stall(), options.clock());
+        if (relocation.mayHaveTwin()) {
+            // Not each host reaches itself at the address that others dial, so the start does not wait for this.
+            Threads.upkeep("leasehold-admission").start(() -> {
+                try {
+                    relocation.requireNoOriginalAt(admission.address(), probe);
+                } catch (RuntimeException e) {
+                    fail(e);
+                }
+            });
         }
+        return () -> admission.tryAdmit(relocation, probe, witnesses);
     }
 
     /// The listed address comes first, as among [Peers.Seeds].
@@ -302,10 +336,13 @@ public final class ReplicationNode implements DurableNode {
         return all;
     }
 
+    private SessionOptions sessionOf(String principal) {
+        return SessionOptions.defaults().withDevice(options.device().withAddress(options.device().host(), 0)).withPrincipal(principal)
+                .withSpareQueuePairs(1);
+    }
+
     private Session connect(String principal) {
-        SessionOptions usual = SessionOptions.defaults();
-        SessionOptions own = usual.withDevice(options.device().withAddress(options.device().host(), 0)).withPrincipal(principal);
-        Session session = askOwnNode(() -> Session.connect(node.address(), own.withSpareQueuePairs(1), tls));
+        Session session = askOwnNode(() -> Session.connect(node.address(), sessionOf(principal), tls));
         sessions.add(session);
         if (areSessionsClosed) {
             session.close();
@@ -326,10 +363,15 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
-    private void keep(ClusterBootstrap admission, PeerMonitor neighbours, ClusterClient client, OutgoingStreams streams,
-            GroupContext surroundings) {
+    private void keep(ClusterBootstrap admission, BooleanSupplier admit, PeerMonitor neighbours, ClusterClient client,
+            OutgoingStreams streams, GroupContext surroundings) {
         try {
             Announcer announcer = new Announcer(node);
+            while (!admit.getAsBoolean()) {
+                if (stopping.await(ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
             while (!data.identity().hasJoined()) {
                 admission.tryJoin();
                 if (!data.identity().hasJoined() && stopping.await(ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -341,7 +383,9 @@ public final class ReplicationNode implements DurableNode {
             boolean isIdle = false;
             for (long round = 0; keeper.round(); round++) {
                 announcer.announce(client.peers().layout());
-                if (isIdle || round % ROUNDS_PER_POLL == 0) {
+                boolean isPoll = isIdle || round % ROUNDS_PER_POLL == 0;
+                Objects.requireNonNull(witnesses).round(all, isPoll);
+                if (isPoll) {
                     neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
                     streams.closeUnused();
                 }
@@ -398,7 +442,7 @@ public final class ReplicationNode implements DurableNode {
             // The keeper learns it only in its next round, and a client that has just changed the members must see that.
             others.adopt(all.catalogue().layout());
         }
-        return new NodeAnswer.Status(data.identity().cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
+        return new NodeAnswer.Status(relocation.cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
                 all == null ? List.of() : all.progress());
     }
 

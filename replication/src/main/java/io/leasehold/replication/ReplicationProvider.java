@@ -48,7 +48,6 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     private final ReplicaAccessPolicy guard;
     private final ReplicaQuotas quotas;
     private final ObjectHost objects;
-    private final DataDirectory data;
     private final Host host;
     private final Health health;
     private final Exports exports;
@@ -73,6 +72,12 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         /// The response to [Request.Describe].
         Response describe();
 
+        /// The id that the node states; 0 while it has none.
+        long cluster();
+
+        /// Handles a message of another member.
+        CompletableFuture<byte[]> receive(Groups all, int group, Request.Raft raft) throws IOException;
+
         /// See [ClusterBootstrap#takesMessageOf].
         boolean takesMessageOf(long cluster);
 
@@ -87,7 +92,6 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         this.guard = guard;
         this.quotas = quotas;
         this.objects = objects;
-        this.data = data;
         this.host = host;
         this.health = health;
         exports = new Exports(guard, raftThreads);
@@ -153,7 +157,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
 
     @Override
     public long cluster() {
-        return data.identity().cluster();
+        return host.cluster();
     }
 
     private LogPosition positionIn(int group) {
@@ -163,7 +167,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     }
 
     private CompletableFuture<Response> serve(Origin call, Request request) {
-        long cluster = data.identity().cluster();
+        long cluster = host.cluster();
         if (request.cluster() != 0 && cluster != 0 && request.cluster() != cluster) {
             return now(new NodeAnswer.OtherCluster());
         }
@@ -186,7 +190,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     : CompletableFuture.completedFuture(raft).thenComposeAsync(one -> receive(all, request, one), raftThreads);
         }
         Proposer proposer = all == null ? null : all.proposer(request.group());
-        if (all == null || proposer == null) {
+        if (all == null || proposer == null || all.mayBeStale(request.group())) {
             return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : now(new NodeAnswer.NotLeader(-1));
         }
         if (request.body() instanceof Request.Page page) {
@@ -204,7 +208,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             if (!host.takesMessageOf(request.cluster())) {
                 return now(new NodeAnswer.Invalid("this node does not know the sender to be of its cluster"));
             }
-            return all.receive(request.group(), raft)
+            return host.receive(all, request.group(), raft)
                     .handle((reply, failure) -> new Response(0, failure == null ? new NodeAnswer.Data(reply) : refusal(failure)));
         } catch (IOException | RuntimeException e) {
             return now(refusal(e));

@@ -15,8 +15,8 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.StoredGroup;
 import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.raft.LogReplay;
 import io.leasehold.replication.state.CatalogueState;
-import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.Image;
 import io.leasehold.replication.state.Structures;
@@ -202,14 +202,7 @@ final class StoppedMembers {
 
     /// Returns the time of the last entry.
     private Instant replay(int group, StoredGroup stored, GroupStateMachine machine) throws IOException {
-        stored.read(machine::load, logged -> {
-            if (logged.hasStateMachineLogEntry()) {
-                Entry entry = Entry.decode(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
-                if (entry.term() == logged.getTerm()) {
-                    machine.apply(entry, logged.getIndex());
-                }
-            }
-        });
+        LogReplay.apply(stored, machine);
         ages.add(ageOf(group, stored, Instant.EPOCH.plus(machine.timeMicros(), ChronoUnit.MICROS)));
         return ages.getLast().time();
     }

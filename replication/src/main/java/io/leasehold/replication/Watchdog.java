@@ -2,6 +2,7 @@ package io.leasehold.replication;
 
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.provenance.Witnesses;
 import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Timeouts;
@@ -33,6 +34,7 @@ final class Watchdog implements AutoCloseable {
     private final DataDirectory data;
     private final Supplier<Optional<Groups>> groups;
     private final PeerMonitor neighbours;
+    private final Witnesses witnesses;
     private final Health health;
     private final Activity activity;
     private final Timeouts timeouts;
@@ -41,12 +43,13 @@ final class Watchdog implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private long syncRounds;
 
-    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, PeerMonitor neighbours, Health health, Timeouts timeouts,
-            LongSupplier clock, Activity activity, Consumer<Throwable> onFailure) {
+    Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, PeerMonitor neighbours, Witnesses witnesses, Health health,
+            Timeouts timeouts, LongSupplier clock, Activity activity, Consumer<Throwable> onFailure) {
         this.activity = activity;
         this.data = data;
         this.groups = groups;
         this.neighbours = neighbours;
+        this.witnesses = witnesses;
         this.health = health;
         this.timeouts = timeouts;
         this.clock = clock;
@@ -80,7 +83,8 @@ final class Watchdog implements AutoCloseable {
 
     private void judge() throws IOException {
         boolean _ = health.isProbing() || activity.rest(IDLE_REST);
-        health.judge(groups.get().map(Groups::vitals).orElse(List.of()), neighbours.clockTrouble(), neighbours.cannotCallOut());
+        health.judge(groups.get().map(Groups::vitals).orElse(List.of()), witnesses.trouble().or(neighbours::clockTrouble),
+                neighbours.cannotCallOut());
         if (health.needsWatching()) {
             activity.note();
         }

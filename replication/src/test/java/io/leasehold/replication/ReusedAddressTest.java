@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.rig.Directories;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Two durable clusters get each other's addresses or directories.
+/// Two durable clusters get each other's addresses.
 @Timeout(300)
 final class ReusedAddressTest {
 
@@ -83,24 +82,6 @@ final class ReusedAddressTest {
             test.start(2);
             assertThat(stock(test.connect(), 3)).isEmpty();
             assertThat(own.get(0)).isEqualTo("live");
-        }
-    }
-
-    @Test
-    void aCopyOfADirectoryStartsAtAnotherAddressOnlyWhenItsOriginalHasStopped() {
-        try (TestCluster live = TestCluster.durable(root.resolve("live"), 2).startAll();
-                TestCluster copy = TestCluster.durable(root.resolve("copy"), 0)) {
-            stock(live.connect(), 2).put(0, "live");
-            live.backUp();
-            for (int node = 0; node < 2; node++) {
-                copy.reserve();
-                Directories.copy(live.backup(node), copy.node(node).directory());
-            }
-
-            assertThatThrownBy(() -> copy.start(0)).hasMessageContaining("which still runs at " + live.addresses().getFirst());
-            IntStream.range(0, 2).forEach(live::stop);
-            IntStream.range(0, 2).forEach(copy::start);
-            assertThat(stock(copy.connect(), 2).get(0)).isEqualTo("live");
         }
     }
 

@@ -138,7 +138,7 @@ public final class DataDirectory implements AutoCloseable {
     private static DirectoryIdentity check(Path root, int node, RandomGenerator random) throws IOException {
         if (!Files.exists(root.resolve(IDENTITY))) {
             write(root, new DirectoryIdentity(DirectoryIdentity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(),
-                    List.of(), List.of(), ""));
+                    List.of(), List.of(), "", 0));
             sync(parentOf(root));
         }
         DirectoryIdentity identity = read(root);

@@ -20,9 +20,10 @@ import java.util.stream.Stream;
 /// @param founders the nodes with which this one began the catalogue's group; empty if it joined later
 /// @param groups those whose logs must be there
 /// @param forgotten the groups of which it has deleted a replica, and with that its votes, while they went on elsewhere
-/// @param address at which it has last run as one of several members; empty if it has not
+/// @param address at which it has last run; empty if its release has not noted that
+/// @param origin the id in the catalogue's log, which differs from `cluster` after a fork; 0 until the node knows it
 public record DirectoryIdentity(int format, int node, long directory, long cluster, long generation, List<Integer> founders,
-        List<Integer> groups, List<Integer> forgotten, String address) {
+        List<Integer> groups, List<Integer> forgotten, String address, long origin) {
     /// Format 3 may have the address here, and the ids of terms in its logs and snapshots. It is otherwise format 2.
     static final int FORMAT = 3;
     static final int FORMAT_WITHOUT_WATERMARKS = 1;
@@ -33,37 +34,41 @@ public record DirectoryIdentity(int format, int node, long directory, long clust
     }
 
     public DirectoryIdentity asFounder(List<Integer> all) {
-        return new DirectoryIdentity(format, node, directory, cluster, 0, all, groups, forgotten, address);
+        return new DirectoryIdentity(format, node, directory, cluster, 0, all, groups, forgotten, address, origin);
     }
 
     public DirectoryIdentity inCluster(long id, long memberGeneration) {
-        return new DirectoryIdentity(format, node, directory, id, memberGeneration, founders, groups, forgotten, address);
+        return new DirectoryIdentity(format, node, directory, id, memberGeneration, founders, groups, forgotten, address, origin);
     }
 
     public DirectoryIdentity withGroup(int group, boolean isThere) {
         return new DirectoryIdentity(format, node, directory, cluster, generation, founders,
                 Stream.concat(groups.stream().filter(other -> other != group), isThere ? Stream.of(group) : Stream.of()).sorted().toList(),
-                forgotten, address);
+                forgotten, address, origin);
     }
 
     public DirectoryIdentity forgetting(int group) {
         return new DirectoryIdentity(format, node, directory, cluster, generation, founders, withGroup(group, false).groups,
-                Stream.concat(forgotten.stream(), Stream.of(group)).distinct().sorted().toList(), address);
+                Stream.concat(forgotten.stream(), Stream.of(group)).distinct().sorted().toList(), address, origin);
     }
 
     public DirectoryIdentity at(String listed) {
-        return new DirectoryIdentity(format, node, directory, cluster, generation, founders, groups, forgotten, listed);
+        return new DirectoryIdentity(format, node, directory, cluster, generation, founders, groups, forgotten, listed, origin);
+    }
+
+    public DirectoryIdentity foundedAs(long id) {
+        return new DirectoryIdentity(format, node, directory, cluster, generation, founders, groups, forgotten, address, id);
     }
 
     DirectoryIdentity inCurrentFormat() {
-        return new DirectoryIdentity(FORMAT, node, directory, cluster, generation, founders, groups, forgotten, address);
+        return new DirectoryIdentity(FORMAT, node, directory, cluster, generation, founders, groups, forgotten, address, origin);
     }
 
     String text() {
         String lines = "format=" + format + "\nnode=" + node + "\ndirectory=" + directory + "\ncluster=" + cluster + "\ngeneration="
                 + generation + "\nfounders=" + text(founders) + "\ngroups=" + text(groups) + "\n"
                 + (forgotten.isEmpty() ? "" : "forgotten=" + text(forgotten) + "\n")
-                + (address.isEmpty() ? "" : "address=" + address + "\n");
+                + (address.isEmpty() ? "" : "address=" + address + "\n") + (origin == cluster ? "" : "origin=" + origin + "\n");
         return lines + CHECK + check(lines) + "\n";
     }
 
@@ -90,7 +95,8 @@ public record DirectoryIdentity(int format, int node, long directory, long clust
                 .orElseThrow(() -> new IOException("it has format " + value.apply("format") + ", and this release reads up to " + FORMAT));
         return new DirectoryIdentity(format, Integer.parseInt(value.apply("node")), Long.parseLong(value.apply("directory")),
                 Long.parseLong(value.apply("cluster")), Long.parseLong(value.apply("generation")), numbers(value.apply("founders")),
-                numbers(value.apply("groups")), numbers(value.apply("forgotten")), value.apply("address"));
+                numbers(value.apply("groups")), numbers(value.apply("forgotten")), value.apply("address"),
+                Long.parseLong(values.getOrDefault("origin", value.apply("cluster"))));
     }
 
     private static List<Integer> numbers(String text) {

@@ -35,6 +35,11 @@ public final class GroupFiles {
     }
 
     /// They lie apart from the groups, so that an old copy of a group's whole directory is noticed too.
+    /// How many members a group has by its files; 0 if they do not say.
+    public static int voters(Path root, int group) throws IOException {
+        return MembersFile.read(of(root, group)).voters();
+    }
+
     static Path watermarks(Path root) {
         return root.resolve("watermarks");
     }

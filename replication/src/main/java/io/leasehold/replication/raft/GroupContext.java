@@ -2,12 +2,14 @@ package io.leasehold.replication.raft;
 
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.state.Tables;
+import io.leasehold.structures.internal.replicated.protocol.Layout;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /// Holds what the groups of a node take from it.
@@ -16,8 +18,10 @@ import java.util.random.RandomGenerator;
 /// @param majorityMicros the time of most members' wall clocks; empty until the node has compared enough of them
 /// @param room how much more the replicas of a group may store
 /// @param mayLogTerms whether all members are known to be later than 0.3.0
+/// @param publish makes a layout of the log into the one that others get
 /// @param onFailure stops the node, because a replica cannot go on
 public record GroupContext(Tables tables, ObjectHost objects, LongSupplier clock, Supplier<OptionalLong> majorityMicros,
         RandomGenerator random, IntToLongFunction room, Timeouts timeouts, BooleanSupplier mayLogTerms,
-        Supplier<NodeHealth> condition, Activity activity, Consumer<Throwable> onFailure) {
+        Supplier<NodeHealth> condition, Activity activity, VoteGuard guard, UnaryOperator<Layout> publish,
+        Consumer<Throwable> onFailure) {
 }

@@ -228,6 +228,15 @@ public final class Groups implements AutoCloseable {
         }).toList();
     }
 
+    public List<LogExtent> extents() {
+        return running.values().stream().flatMap(one -> LogExtent.of(one).stream()).toList();
+    }
+
+    /// See [VoteGuard#lostIn]. A replica without followers leads without asking anybody.
+    public boolean mayBeStale(int group) {
+        return !node.guard().lostIn(group).areKnown();
+    }
+
     /// The nodes that a group consists of, as far as this node knows; none if it has no replica.
     public List<Integer> voters(int group) {
         RunningReplica one = running.get(group);

@@ -22,6 +22,7 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 
 /// Has Ratis handle the messages for one replica, and lets a response out only when all that it promises is durable. Thread-safe.
@@ -60,6 +61,9 @@ final class RaftRpcHandler {
                 && !admitsAnew(call)) {
             throw new IOException("this node has deleted its replica of group " + group + ", and waits to be admitted again");
         }
+        if (!lost().areKnown()) {
+            throw new IOException("this node may have been put back in time, and waits to hear from all members");
+        }
         CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
             case Transport.APPEND -> append(Transport.limitCommit(AppendEntriesRequestProto.parseFrom(call.message())));
@@ -70,11 +74,16 @@ final class RaftRpcHandler {
         return reply.thenApply(MessageLite::toByteArray);
     }
 
+    private LostPromises lost() {
+        return node.guard().lostIn(group);
+    }
+
     /// Restarts the election timeout, and returns true, if a heartbeat would have told this replica nothing else.
     boolean follows(Heartbeats.Beat beat) {
         DivisionInfo role = division.getInfo();
         return role.getLeaderId() != null && role.getCurrentTerm() == beat.term() && !node.condition().get().isDiskHung()
-                && division.getRaftLog().getLastCommittedIndex() == beat.index() && ElectionTimer.restart(division);
+                && division.getRaftLog().getLastCommittedIndex() == beat.index() && beat.term() >= lost().term()
+                && ElectionTimer.restart(division);
     }
 
     /// A node that returns to a group has its old name, and none of its old promises. It must neither make a majority for a peer that has
@@ -100,6 +109,10 @@ final class RaftRpcHandler {
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
         checkAddressee(request.getServerRequest());
+        node.guard().checkLogs();
+        if (!lost().allow(request)) {
+            throw new IOException("this node was put back in time, and may have promised more than the candidate has");
+        }
         RequestVoteReplyProto reply = server.requestVote(request);
         if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
             replica.promises().keepTerm(request.getCandidateTerm());
@@ -119,6 +132,10 @@ final class RaftRpcHandler {
     /// It would then acknowledge entries of a new leader that it has not even stored, so only a true repetition may pass early.
     private synchronized CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) throws IOException {
         checkAddressee(request.getServerRequest());
+        LostPromises lost = lost();
+        if (lost.areKnown() && request.getLeaderTerm() < lost.term()) {
+            return CompletableFuture.completedFuture(depose(lost));
+        }
         int count = request.getEntriesCount();
         Span span = new Span(request.getLeaderTerm(), count == 0 ? -1 : request.getEntries(0).getIndex(), count);
         if (!span.equals(appended)) {
@@ -149,7 +166,15 @@ final class RaftRpcHandler {
             }
             replica.snapshots().discardPieces();
         }
-        return reply;
+        LostPromises lost = lost();
+        // A leader never takes back what a follower has acknowledged, so an idle one would not send it again. The next one asks anew.
+        return reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY && request.getLeaderTerm() == lost.term()
+                && !request.getInitializing() ? depose(lost) : reply;
+    }
+
+    private static AppendEntriesReplyProto depose(LostPromises lost) {
+        return AppendEntriesReplyProto.newBuilder().setResult(AppendEntriesReplyProto.AppendResult.NOT_LEADER).setTerm(lost.term() + 1)
+                .setFollowerCommit(RaftLog.INVALID_LOG_INDEX).build();
     }
 
     /// Ratis forgets the writes that its log has queued when it installs a snapshot, and all later appends would wait for them.

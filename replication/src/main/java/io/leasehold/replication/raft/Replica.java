@@ -217,7 +217,7 @@ public final class Replica extends BaseStateMachine {
         lock.lock();
         try {
             discard();
-            GroupStateMachine fresh = new GroupStateMachine(group == Place.CATALOGUE.group() ? new CatalogueState()
+            GroupStateMachine fresh = new GroupStateMachine(group == Place.CATALOGUE.group() ? new CatalogueState(node.publish())
                     : new Structures(node.tables(), node.objects()), node.tables().payer());
             // An authority in the snapshot was proposed before that existed, so the time of loading counts towards the wait for it.
             long startNanos = node.clock().getAsLong();

@@ -46,6 +46,7 @@ public final class Transport implements RaftServerRpc {
     static final int VACANCY = 5;
     static final int HEARTBEATS = 6;
     static final int CALL_OUT = 7;
+    static final int INTRODUCE = 8;
     /// The last piece of a snapshot waits for the sync of all.
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
 
@@ -164,7 +165,12 @@ public final class Transport implements RaftServerRpc {
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         Duration timeout = request.getPreVote() ? node.timeouts().election() : node.timeouts().electionMax();
-        return RequestVoteReplyProto.parseFrom(send(VOTE, request.getServerRequest(), 0, request, timeout));
+        RaftRpcRequestProto header = request.getServerRequest();
+        int group = sender(header).group();
+        if (!(request.getPreVote() || node.guard().introduceTo(addresseeOf(header))) || !node.guard().lostIn(group).allow(request)) {
+            throw new Undelivered("this node cannot ask node " + addresseeOf(header) + " for its vote now", null);
+        }
+        return RequestVoteReplyProto.parseFrom(send(VOTE, header, 0, request, timeout));
     }
 
     @Override

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +47,24 @@ public final class CatalogueState extends GroupContents {
     private final SlotChooser slots = new SlotChooser();
     private final Assignment assignment = new Assignment(slots);
     private final LockTable locks = new LockTable(this::layout);
+    private final UnaryOperator<Layout> view;
+    private volatile Layout logged = Layout.UNFOUNDED;
     private volatile Layout layout = Layout.UNFOUNDED;
     private volatile int groupsMade;
+
+    public CatalogueState() {
+        this(UnaryOperator.identity());
+    }
+
+    /// @param view makes [#layout] of [#logged]
+    public CatalogueState(UnaryOperator<Layout> view) {
+        this.view = view;
+    }
+
+    /// The layout that all replicas have alike, and that a snapshot holds.
+    public Layout logged() {
+        return logged;
+    }
 
     public Layout layout() {
         return layout;
@@ -123,7 +140,8 @@ public final class CatalogueState extends GroupContents {
 
     /// Other threads read `groupsMade`, the layout and the places in that order, so they are written in the other.
     private void publish() {
-        layout = assignment.layout();
+        logged = assignment.layout();
+        layout = view.apply(logged);
         groupsMade = assignment.groupsMade();
     }
 
@@ -207,7 +225,7 @@ public final class CatalogueState extends GroupContents {
     @Override
     Image capture() {
         Encoder out = new Encoder().i32(groupsMade);
-        layout.encode(out);
+        logged.encode(out);
         out.list(byName.values(), (each, structure) -> structure.encode(each));
         out.list(pinned, Encoder::text);
         locks.encode(out);

@@ -80,8 +80,25 @@ final class RaftRpcHandlerTest {
     private final AtomicInteger probes = new AtomicInteger();
     private volatile boolean isLeaderThere;
     private volatile NodeAnswer verdict = new NodeAnswer.Unsure();
+    private volatile LostPromises lost = LostPromises.NONE;
     private DataDirectory data;
     private Groups groups;
+
+    private final class Guard implements VoteGuard {
+        @Override
+        public LostPromises lostIn(int group) {
+            return lost;
+        }
+
+        @Override
+        public void checkLogs() {
+        }
+
+        @Override
+        public boolean introduceTo(int voter) {
+            return true;
+        }
+    }
 
     @BeforeEach
     void start() {
@@ -99,7 +116,7 @@ final class RaftRpcHandlerTest {
                         ObjectHost.load(System::nanoTime),
                         System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random, _ -> 0,
                         new Timeouts(Duration.ofSeconds(30)), () -> false,
-                        () -> NodeHealth.WELL, new Activity(System::nanoTime), failure::complete));
+                        () -> NodeHealth.WELL, new Activity(System::nanoTime), new Guard(), logged -> logged, failure::complete));
         groups.start();
     }
 
@@ -187,6 +204,26 @@ final class RaftRpcHandlerTest {
         groups.close();
         data.close();
         data = DataDirectory.open(root, 0, new Random(1));
+    }
+
+    private CompletableFuture<byte[]> askVote(long term, long lastIndex) {
+        return send(Transport.VOTE, RequestVoteRequestProto.newBuilder().setServerRequest(from(1)).setCandidateTerm(term)
+                .setCandidateLastEntry(TermIndex.valueOf(2, lastIndex).toProto()).build());
+    }
+
+    @Test
+    void aRewoundReplicaKeepsThePromisesThatItMayHaveMade() throws IOException {
+        lost = LostPromises.UNKNOWN;
+        assertThatThrownBy(() -> askVote(9, 9).join()).hasMessageContaining("put back in time");
+        assertThatThrownBy(() -> append(2).join()).hasMessageContaining("put back in time");
+
+        lost = new LostPromises(3, TermIndex.valueOf(2, 5));
+
+        assertThat(AppendEntriesReplyProto.parseFrom(append(2).join()).getResult())
+                .isEqualTo(AppendEntriesReplyProto.AppendResult.NOT_LEADER);
+        assertThatThrownBy(() -> askVote(3, 5).join()).hasMessageContaining("may have promised more");
+        assertThatThrownBy(() -> askVote(4, 4).join()).hasMessageContaining("may have promised more");
+        assertThat(RequestVoteReplyProto.parseFrom(askVote(4, 5).join()).getServerReply().getSuccess()).isTrue();
     }
 
     /// A deposed leader may still have a retry in its backlog when it applies its successor's entry for that command.

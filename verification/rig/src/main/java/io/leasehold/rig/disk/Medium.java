@@ -7,8 +7,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -98,7 +100,10 @@ public final class Medium {
         }
         String root = inode(files);
         delete(home.resolve("before"));
-        Files.move(files, home.resolve("before"));
+        for (Path path : walk()) {
+            Files.copy(path, home.resolve("before").resolve(files.relativize(path)), StandardCopyOption.COPY_ATTRIBUTES);
+        }
+        delete(files);
         Map<String, History> histories = new TreeMap<>();
         for (Path directory : MoreFiles.listFiles(names)) {
             histories.put(directory.getFileName().toString(), history(directory.getFileName().toString()));
@@ -132,7 +137,14 @@ public final class Medium {
                 restore(entry.inode, target.resolve(entry.name), histories, loss);
             } else {
                 byte[] written = Files.readAllBytes(pins.resolve(entry.inode));
-                Files.write(target.resolve(entry.name), loss.contents(readIfThere(images.resolve(entry.inode)), written));
+                // An intact file keeps its inode, or a node would take its directory for a copy.
+                Path file = target.resolve(entry.name);
+                byte[] left = loss.contents(readIfThere(images.resolve(entry.inode)), written);
+                if (Arrays.equals(left, written) && Files.getAttribute(pins.resolve(entry.inode), "unix:nlink").equals(1)) {
+                    Files.createLink(file, pins.resolve(entry.inode));
+                } else {
+                    Files.write(file, left);
+                }
             }
         }
     }

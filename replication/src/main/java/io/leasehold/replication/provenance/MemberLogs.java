@@ -1,0 +1,53 @@
+package io.leasehold.replication.provenance;
+
+import io.leasehold.replication.disk.DirectoryIdentity;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.LogExtent;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import java.util.List;
+import java.util.Optional;
+import org.apache.ratis.server.protocol.TermIndex;
+
+/// Says how far the replicas of a member have got.
+///
+/// @param isComplete whether all that it has are running
+/// @param voters those of the catalogue's group, as far as it knows
+record MemberLogs(boolean isComplete, List<Integer> voters, List<LogExtent> extents) {
+    static final MemberLogs UNLOADED = new MemberLogs(false, List.of(), List.of());
+    private static final int CATALOGUE = Place.CATALOGUE.group();
+
+    static MemberLogs of(Groups groups, DirectoryIdentity identity) {
+        List<LogExtent> extents = groups.extents();
+        return new MemberLogs(extents.stream().map(LogExtent::group).toList().containsAll(identity.groups()), groups.voters(CATALOGUE),
+                extents);
+    }
+
+    /// Of a member of 0.4.0 or earlier, which tells only what it has applied. At a leader, that includes each acknowledged write.
+    static MemberLogs estimate(int node, NodeAnswer.Status status) {
+        List<Integer> voters = status.replicas().stream().filter(one -> one.group() == CATALOGUE).flatMap(one -> one.voters().stream())
+                .toList();
+        return new MemberLogs(!voters.isEmpty(), voters, status.replicas().stream().map(one -> {
+            TermIndex last = TermIndex.valueOf(one.leader() == node ? one.term() : 0, one.applied());
+            return new LogExtent(one.group(), one.term(), last, last);
+        }).toList());
+    }
+
+    Optional<LogExtent> extent(int group) {
+        return extents.stream().filter(log -> log.group() == group).findAny();
+    }
+
+    TermIndex lastOfCatalogue() {
+        return extent(CATALOGUE).map(LogExtent::last).orElse(TermIndex.INITIAL_VALUE);
+    }
+
+    static MemberLogs decode(Decoder in) {
+        return new MemberLogs(in.bool(), in.list(Decoder::i32), in.list(LogExtent::decode));
+    }
+
+    void encode(Encoder out) {
+        out.bool(isComplete).list(voters, Encoder::i32).list(extents, (each, log) -> log.encode(each));
+    }
+}

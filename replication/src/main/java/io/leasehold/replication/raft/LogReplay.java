@@ -1,0 +1,24 @@
+package io.leasehold.replication.raft;
+
+import io.leasehold.replication.disk.StoredGroup;
+import io.leasehold.replication.state.Entry;
+import io.leasehold.replication.state.GroupStateMachine;
+import java.io.IOException;
+
+/// Applies the files of a group that does not run.
+public final class LogReplay {
+    private LogReplay() {
+    }
+
+    /// Loads the snapshot and applies all entries, committed or not.
+    public static void apply(StoredGroup stored, GroupStateMachine machine) throws IOException {
+        stored.read(machine::load, logged -> {
+            if (logged.hasStateMachineLogEntry()) {
+                Entry entry = Entry.decode(logged.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
+                if (entry.term() == logged.getTerm()) {
+                    machine.apply(entry, logged.getIndex());
+                }
+            }
+        });
+    }
+}
