@@ -9,6 +9,7 @@ import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -24,10 +25,12 @@ import java.util.concurrent.Executor;
 /// @param grace how much longer the node grants no lock. It may have been restored from a backup that lacks a hold which still lasts.
 /// @param slow runs what would hold up the connection's thread
 record LockService(String principal, ReplicaAccessPolicy guard, Proposer proposer, CatalogueState catalogue, Duration grace,
-        Executor slow) {
+        TokenFloor tokens, Executor slow) {
     private static final int NAMES_MAX = 256;
     /// A client waits so long for a leader without running out of time. For a longer grace, it is told that the lock is taken.
     private static final Duration UNTOLD_GRACE_MAX = Duration.ofSeconds(6);
+    /// A floor cannot be taken back, so one with a digit too many must not push the tokens beyond what a double holds.
+    private static final long FLOOR_MAX = 9_000_000_000_000_000L;
 
     CompletableFuture<Response> serve(LockRequest request) {
         LockTable table = catalogue.locks();
@@ -41,8 +44,8 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
                 yield proposer.await(() -> false, grace).thenApply(
                         _ -> grace.compareTo(UNTOLD_GRACE_MAX) > 0 ? new Response(0, table.answer(name, false)) : proposer.redirect());
             }
-            case LockRequest.Acquire(String name, UUID holder) -> propose(target(name),
-                    new LockChange.Grant(name, holder, principal, guard.quota(principal).leases(), proposer.timeouts().lockMillis()));
+            case LockRequest.Acquire(String name, UUID holder) -> acquire(name, holder);
+            case LockRequest.Floor(long token) -> setFloor(token);
             case LockRequest.Renew(String name, UUID holder, long token) ->
                 propose(target(name), new LockChange.Renew(name, holder, token));
             case LockRequest.Release(String name, UUID holder, long token) ->
@@ -59,6 +62,19 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
             }
             case LockRequest.Names(String from, int most) -> CompletableFuture.supplyAsync(() -> names(from, most), slow);
         };
+    }
+
+    private CompletableFuture<Response> acquire(String name, UUID holder) {
+        guard.check(principal, target(name), true);
+        return tokens.refusal(proposer).map(CompletableFuture::completedFuture).orElseGet(() -> proposer.propose(
+                new LockChange.Grant(name, holder, principal, guard.quota(principal).leases(), proposer.timeouts().lockMillis())));
+    }
+
+    private CompletableFuture<Response> setFloor(long token) {
+        guard.check(principal, ReservedNames.MEMBERS, true);
+        long most = Math.max(FLOOR_MAX, FencingTokens.ceiling(proposer.logMicros().orElse(0)));
+        return token >= 0 && token <= most ? proposer.raiseTokens(token) : CompletableFuture.completedFuture(
+                new Response(0, new NodeAnswer.Invalid("the floor of the tokens must be 0 to " + most + ", and is " + token)));
     }
 
     private CompletableFuture<Response> propose(AccessPolicy.Target target, LockChange change) {

@@ -101,6 +101,7 @@ public final class ReplicationNode implements DurableNode {
     /// When the node may grant locks.
     private final long graceEndNanos;
     private final DataDirectory data;
+    private final TokenFloor tokens;
     private final Provenance provenance;
     private final Relocation relocation;
     private final ObjectHost objects;
@@ -183,6 +184,11 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
+        public TokenFloor tokens() {
+            return tokens;
+        }
+
+        @Override
         public Duration lockGrace() {
             return Duration.ofNanos(graceEndNanos - options.clock().getAsLong());
         }
@@ -197,6 +203,7 @@ public final class ReplicationNode implements DurableNode {
         activity = new Activity(options.clock());
         this.options = options;
         this.data = data;
+        tokens = new TokenFloor(data);
         provenance = new Provenance(data);
         relocation = new Relocation(data, provenance, members);
         clocks = new WallClocks(options.node(), wallClock, options.clock());
@@ -382,6 +389,7 @@ public final class ReplicationNode implements DurableNode {
             GroupReconciler keeper = new GroupReconciler(data, all, admission, neighbours, client, health);
             boolean isIdle = false;
             for (long round = 0; keeper.round(); round++) {
+                tokens.round(all);
                 announcer.announce(client.peers().layout());
                 boolean isPoll = isIdle || round % ROUNDS_PER_POLL == 0;
                 Objects.requireNonNull(witnesses).round(all, isPoll);

@@ -84,6 +84,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         /// See [LockService].
         Duration lockGrace();
 
+        TokenFloor tokens();
+
         Budget budget();
     }
 
@@ -228,7 +230,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     raftThreads);
         }
         if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
-            return new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(), raftThreads).serve(asked);
+            return new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(), host.tokens(), raftThreads).serve(asked);
         }
         if (request.body() instanceof Request.Names(String after)) {
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.

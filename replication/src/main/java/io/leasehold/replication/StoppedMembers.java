@@ -23,6 +23,7 @@ import io.leasehold.replication.state.Structures;
 import io.leasehold.replication.state.Tables;
 import io.leasehold.structures.internal.backup.OfflineExporter;
 import io.leasehold.structures.internal.backup.Spool;
+import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -117,8 +118,11 @@ final class StoppedMembers {
         if (names == null) {
             throw new IOException("the node has not joined a cluster, and holds no data");
         }
+        long token;
         try (Ledger ledger = new Ledger(Budget.OF_PROCESS)) {
-            replay(Place.CATALOGUE.group(), names, new GroupStateMachine(catalogue, ledger.payer("")));
+            GroupStateMachine machine = new GroupStateMachine(catalogue, ledger.payer(""));
+            replay(Place.CATALOGUE.group(), names, machine);
+            token = catalogue.locks().isReplicated() ? FencingTokens.at(machine.timeMicros()) : 0;
         }
         catalogue.after("").filter(one -> isWanted.test(one.spec())).forEach(one -> structures.put(one.spec().name(), one));
         for (Map.Entry<Integer, StoredGroup> group : groups.entrySet()) {
@@ -136,7 +140,7 @@ final class StoppedMembers {
             }
         });
         return new OfflineExporter.Findings(List.copyOf(structures.values()), ages,
-                names.flaw().or(() -> Optional.of("the node has not received the catalogue").filter(_ -> names.isEmpty())));
+                names.flaw().or(() -> Optional.of("the node has not received the catalogue").filter(_ -> names.isEmpty())), token);
     }
 
     private Stream<Place> places() {

@@ -125,6 +125,7 @@ final class ReplicatedLockTest {
         assertThatThrownBy(() -> RemoteLock.destroy(shop.session(), "shop-1")).isInstanceOf(AccessDeniedException.class);
         assertThatIllegalArgumentException().isThrownBy(ops.lock("x".repeat(251))::lock).withMessageContaining("250 bytes");
         assertThat(shop.list()).map(StructureInfo::name).containsExactly("shop-1", "shop-2");
+        assertThatThrownBy(() -> shop.members().setTokenFloor(1)).isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(() -> shop.members().replicateLocks(false)).isInstanceOf(AccessDeniedException.class);
         assertThatIllegalArgumentException().isThrownBy(() -> ops.members().replicateLocks(false)).withMessageContaining("lower tokens");
 

@@ -175,6 +175,16 @@ public final class Members {
         ClusterLocks.replicate(client, isOn);
     }
 
+    /// Makes the fencing token of each later hold on a replicated [RemoteLock] greater than `token`. A restored cluster that cannot know
+    /// which tokens it has granted since its backup waits for this call. Tokens never go back, so repeating it is harmless.
+    ///
+    /// @param token at least the greatest that any resource has seen
+    /// @throws IllegalArgumentException if it is negative or too great to be a token, if locks are not replicated, or if the leader is of
+    ///     0.4.0 or earlier
+    public void setTokenFloor(long token) {
+        ClusterLocks.setFloor(client, token);
+    }
+
     /// Admits a node. When it runs with an empty data directory, it gets the replicas that groups lack.
     ///
     /// @param address `host:port`, where the other members and the clients reach it

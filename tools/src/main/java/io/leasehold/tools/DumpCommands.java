@@ -55,7 +55,7 @@ final class DumpCommands {
         for (Path directory : directories) {
             Preconditions.checkArgument(!folder.startsWith(directory.toRealPath()), "%s lies in the data directory; put it outside", file);
         }
-        DirectorySource source = new DirectorySource(directories.stream().distinct().toList(), wanted, progress);
+        DirectorySource source = new DirectorySource(directories.stream().distinct().toList(), wanted, InstantSource.system(), progress);
         return write(io, source, file, replaces, progress, () -> Map.of("asOf", source.asOf().toString())).code;
     }
 

@@ -59,6 +59,16 @@ final class MembersCommand {
         }
     }
 
+    @Command(name = "token-floor", mixinStandardHelpOptions = true,
+            description = "Makes all later fencing tokens of locks greater than N. A restored cluster may ask for that.")
+    int tokenFloor(@Mixin Nodes nodes, @Parameters(paramLabel = "N", description = "the greatest token that any resource has seen")
+            long token) throws InterruptedException {
+        try (Watch watch = nodes.open()) {
+            reach(watch).members().setTokenFloor(token);
+            return print(List.of("all later tokens exceed " + token + "; take a new backup, since older ones lack this floor"));
+        }
+    }
+
     @Command(name = "add", mixinStandardHelpOptions = true,
             description = "Admits a node. It joins when it runs with an empty data directory.")
     int add(@Mixin Nodes nodes, @Parameters(paramLabel = "N", description = "the number of the new node") int node,

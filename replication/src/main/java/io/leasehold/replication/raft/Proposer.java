@@ -12,6 +12,7 @@ import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -27,8 +28,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -68,6 +71,8 @@ public final class Proposer {
     private final ClientId client = ClientId.randomId();
     private final ProposalQueue<Pending> backlog = new ProposalQueue<>(RatisSettings.ENTRY_BYTES);
     private final Thread thread;
+    /// The least time of the catalogue's entries.
+    private final AtomicLong floorMicros = new AtomicLong();
     private long calls;
     /// The last term whose id this node has logged.
     private long namedTerm;
@@ -145,6 +150,29 @@ public final class Proposer {
     /// Logs and applies a change of the catalogue's locks.
     public CompletableFuture<Response> propose(LockChange change) {
         return enqueue(0, null, new Entry.OnLocks(change), 0);
+    }
+
+    /// Makes all later tokens of the catalogue's locks greater than `floor`.
+    public CompletableFuture<Response> raiseTokens(long floor) {
+        floorMicros.accumulateAndGet(FencingTokens.microsAfter(floor), Math::max);
+        return propose(LockChange.floor());
+    }
+
+    /// Whether the present leader, which may be another node, has granted a lock or set a floor. Until a replica has heard of a leader,
+    /// its term may be that of a backup.
+    public boolean areTokensSettled() {
+        return role.getLeaderId() != null && role.getCurrentTerm() == replica.settledTerm();
+    }
+
+    /// The time of the log; empty unless this node leads, and has applied the entries of all earlier leaders.
+    public OptionalLong logMicros() {
+        return role.isLeaderReady() && replica.getLastAppliedTermIndex().getTerm() == role.getCurrentTerm() && !replica.isStopped()
+                ? OptionalLong.of(replica.timeMicros()) : OptionalLong.empty();
+    }
+
+    /// See [GroupContext#majorityMicros].
+    public OptionalLong wallMicros() {
+        return node.majorityMicros().get();
     }
 
     public Timeouts timeouts() {
@@ -416,7 +444,8 @@ public final class Proposer {
         long proposedNanos = node.clock().getAsLong();
         boolean namesTerm = term != namedTerm && isUpgraded();
         // The catalogue has no timers, and waits for the wall clocks: only those make its tokens grow through a restore.
-        long timeMicros = group == Place.CATALOGUE.group() ? node.majorityMicros().get().orElse(0) : time.micros();
+        long timeMicros = group == Place.CATALOGUE.group() ? Math.max(floorMicros.get(), node.majorityMicros().get().orElse(0))
+                : time.micros();
         Entry entry = new Entry(term, timeMicros, node.room().applyAsLong(group),
                 namesTerm ? Stream.concat(Stream.of(new Entry.Term(node.random().nextLong(1, Long.MAX_VALUE))), items.stream()).toList()
                         : items);

@@ -67,6 +67,7 @@ public final class Replica extends BaseStateMachine {
     /// `null` until Ratis has opened the directory.
     private volatile @Nullable Storage storage;
     private volatile boolean isStopped;
+    private volatile long settledTerm = -1;
     private volatile boolean isDismissed;
     private volatile @Nullable Export lastExport;
 
@@ -140,6 +141,11 @@ public final class Replica extends BaseStateMachine {
         } finally {
             lock.unlock();
         }
+    }
+
+    /// The term of the last entry that [settles the tokens][Entry#settlesTokens].
+    long settledTerm() {
+        return settledTerm;
     }
 
     boolean hasSpareLanes() {
@@ -274,6 +280,9 @@ public final class Replica extends BaseStateMachine {
         // A leader that is deposed and elected again may append what it prepared before it had to wait for the leader in between.
         if (entry.term() == logged.getTerm()) {
             answers = now.apply(entry, logged.getIndex());
+            if (group == Place.CATALOGUE.group() && settledTerm != entry.term() && entry.settlesTokens()) {
+                settledTerm = entry.term();
+            }
             if (entry.authorityMillis() > 0) {
                 authorisedNanos = OptionalLong.of(node.clock().getAsLong());
             }

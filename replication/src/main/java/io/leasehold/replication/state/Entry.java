@@ -82,6 +82,16 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
         }).toBytes();
     }
 
+    /// Whether its leader has granted a lock or set a floor, and so is sure that tokens grow.
+    public boolean settlesTokens() {
+        for (Item item : items) {
+            if (item instanceof OnLocks(LockChange change) && (change instanceof LockChange.Grant || change.equals(LockChange.floor()))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// The length of its longest authority; 0 if it has none.
     public int authorityMillis() {
         int longest = 0;

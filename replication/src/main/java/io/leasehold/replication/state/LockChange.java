@@ -6,6 +6,14 @@ import java.util.UUID;
 
 /// What the catalogue's log says about locks. Each change may run twice.
 public sealed interface LockChange {
+    /// The token by which a [Destroy] says that a leader has set the floor of the tokens. No hold has it, so it changes nothing, even at a
+    /// replica of an earlier release. The time of its entry is what raises the tokens.
+    long FLOOR_MARK = -1;
+
+    static LockChange floor() {
+        return new Destroy("", FLOOR_MARK);
+    }
+
     /// Gives a lock that is free to `holder`, or renews the hold that this has.
     ///
     /// @param holdsMax the principal's quota, so that the replicas need not agree on a policy

@@ -4,6 +4,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -20,8 +21,6 @@ import java.util.stream.Stream;
 public final class LockTable {
     private static final int HOLDS_MAX = 1 << 16;
     private static final long HOLD_HEAP_BYTES = 384;
-    /// The token of an unreplicated lock is some client's time in microseconds. These lie 142 years ahead of that, and still fit a double.
-    private static final long TOKEN_BASE = 1L << 52;
     /// The name of a hold that stands for all unreplicated ones when replication begins, and keeps each lock taken until they are over.
     private static final String UNREPLICATED = "";
 
@@ -91,7 +90,7 @@ public final class LockTable {
 
     /// The time makes tokens grow even from one cluster to its replacement, as after a restore.
     private long nextToken(ApplyContext now) {
-        lastToken = Math.max(lastToken + 1, TOKEN_BASE + now.timeMicros);
+        lastToken = Math.max(lastToken + 1, FencingTokens.at(now.timeMicros));
         return lastToken;
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.tools.dump;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
@@ -79,6 +80,7 @@ public final class ClientSource implements Dumper.Source {
             replicated = find(structures.stream().filter(one -> one.replicas() > 0).toList(), out);
         }
         AgreedClock clock = AgreedClock.forDump(client, hostClock, progress);
+        noteTokens(clock, out);
         // Opening a name must not bring back what another client has destroyed.
         try (Leasehold reader = client.existingOnly()) {
             Contents.Job job = new Contents.Job(reader, clock, progress);
@@ -91,6 +93,15 @@ public final class ClientSource implements Dumper.Source {
         }
         clock.dispute().filter(_ -> hasDate.get())
                 .ifPresent(why -> out.accept(Item.Gap.of("", "perhaps the right times of what expires or is delayed", why)));
+    }
+
+    private void noteTokens(InstantSource agreed, Consumer<Item> out) {
+        try {
+            long token = client.session().isDurable() ? Backups.of(client, LEADER_TIMEOUT).token() : 0;
+            DumpedTokens.recordOf(token, Comparators.min(agreed.instant(), hostClock.instant())).ifPresent(out);
+        } catch (NodeUnavailableException e) {
+            progress.warn("cannot tell whether the fencing tokens are ahead of the clocks: " + e.getMessage());
+        }
     }
 
     /// Takes the turn, since what a restore is filling would pass for whole. One that does not end must not keep a backup from being made.

@@ -12,6 +12,7 @@ import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -22,10 +23,12 @@ public final class DirectorySource implements Dumper.Source {
     private final List<Path> directories;
     private final List<String> names;
     private final Progress progress;
+    private final InstantSource hostClock;
     private Instant asOf = Instant.EPOCH;
 
     /// @param names empty for all
-    public DirectorySource(List<Path> directories, List<String> names, Progress progress) {
+    public DirectorySource(List<Path> directories, List<String> names, InstantSource hostClock, Progress progress) {
+        this.hostClock = hostClock;
         this.directories = directories;
         this.names = names;
         this.progress = progress;
@@ -50,6 +53,7 @@ public final class DirectorySource implements Dumper.Source {
             }
             found.groups().forEach(this::report);
             progress.warn("the newest entry is from " + asOf + "; what the cluster wrote without these members is not in the dump");
+            DumpedTokens.recordOf(found.token(), hostClock.instant()).ifPresent(out);
             found.catalogueFlaw().ifPresent(why -> out.accept(Item.Gap.of("", "perhaps some structures", why)));
             for (Structure structure : found.structures()) {
                 new SpooledItems(spool, progress, out).write(structure);

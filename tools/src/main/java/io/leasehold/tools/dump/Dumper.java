@@ -122,7 +122,12 @@ public final class Dumper {
 
     private void write(OutputStream target, Path scratch) throws IOException {
         DumpWriter writer = new DumpWriter(target);
-        source.writeTo(((Consumer<Item>) writer::write).andThen(progress::count), scratch);
+        source.writeTo(item -> {
+            writer.write(item);
+            if (DumpedTokens.in(item).isEmpty()) {
+                progress.count(item);
+            }
+        }, scratch);
         writer.finish();
     }
 }

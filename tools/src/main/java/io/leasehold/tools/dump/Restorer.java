@@ -102,6 +102,8 @@ public final class Restorer {
             Preconditions.checkState(clock.dispute().isEmpty() || outline.stream().noneMatch(Item::isDated), "it is unknown what has"
                     + " expired or is due, and nothing has changed; set the wrong clock right, because %s", clock.dispute().orElse(""));
             check(structures, FluentIterable.from(outline).filter(Item.Gap.class).transform(Item.Gap::name).toSet());
+            outline.stream().flatMap(item -> DumpedTokens.in(item).stream())
+                    .forEach(token -> DumpedTokens.restore(token, client, clock.instant(), progress));
             try {
                 DumpReader.read(Channels.newInputStream(channel.position(0)), item -> take(item, clock));
                 finishTarget();
@@ -177,7 +179,9 @@ public final class Restorer {
     }
 
     private void take(Item item, InstantSource clock) {
-        progress.count(item);
+        if (DumpedTokens.in(item).isEmpty()) {
+            progress.count(item);
+        }
         if (item instanceof Item.Gap) {
             return;
         }

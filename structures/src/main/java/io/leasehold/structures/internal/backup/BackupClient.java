@@ -13,10 +13,13 @@ import io.leasehold.structures.internal.client.cluster.StoredSettings;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.Replication;
+import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.RetryDeadline;
@@ -44,6 +47,13 @@ public final class BackupClient {
     public BackupClient(Replication catalogue) {
         this.catalogue = catalogue;
         client = catalogue.client();
+    }
+
+    /// About where the tokens of replicated locks stand; 0 if locks are not replicated.
+    public long token() {
+        Response response = client.ask(Place.CATALOGUE.group(), new Request.Propose(LockRequest.PROBE),
+                client.begin("reading the fencing tokens")).response();
+        return response.answer() instanceof NodeAnswer.Data ? FencingTokens.at(response.timeMicros()) : 0;
     }
 
     /// The replicated structures with these names.

@@ -15,7 +15,8 @@ public interface OfflineExporter {
     ///
     /// @param structures also those whose groups lie on other members
     /// @param catalogueFlaw why the catalogue may lack structures
-    record Findings(List<Structure> structures, List<Age> groups, Optional<String> catalogueFlaw) {
+    /// @param token as [BackupClient#token]
+    record Findings(List<Structure> structures, List<Age> groups, Optional<String> catalogueFlaw, long token) {
     }
 
     /// How far the log of a group reaches at the node that has most of it.

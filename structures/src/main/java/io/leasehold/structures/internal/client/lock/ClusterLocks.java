@@ -199,6 +199,13 @@ public final class ClusterLocks {
         change(client, new LockRequest.Replicate(isOn), client.begin(deadline.what()));
     }
 
+    /// See `Members.setTokenFloor`.
+    public static void setFloor(ClusterClient client, long token) {
+        RetryDeadline deadline = client.begin("setting the floor of the fencing tokens");
+        Preconditions.checkArgument(probe(client, deadline), "only replicated locks have a floor; see `leasehold members locks`");
+        change(client, new LockRequest.Floor(token), deadline);
+    }
+
     private static void change(ClusterClient client, LockRequest request, RetryDeadline deadline) {
         ClusterClient.expect(client.tell(GROUP, new Request.OnLocks(request), deadline).response().answer(), NodeAnswer.Lock.class,
                 deadline);

@@ -47,6 +47,10 @@ public sealed interface LockRequest {
     record Replicate(boolean isOn) implements LockRequest {
     }
 
+    /// Makes all later tokens greater than `token`. A leader of 0.4.0 refuses it as unknown.
+    record Floor(long token) implements LockRequest {
+    }
+
     static boolean isName(String name) {
         return !name.isEmpty() && name.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX;
     }
@@ -66,6 +70,7 @@ public sealed interface LockRequest {
             case 5 -> new Await(name(in), in.i32());
             case 6 -> new Names(in.text(), in.i32());
             case 7 -> new Replicate(in.bool());
+            case 8 -> new Floor(in.i64());
             default -> throw Decoder.unknown("lock request", code);
         };
     }
@@ -85,6 +90,7 @@ public sealed interface LockRequest {
             case Await await -> out.u8(5).text(await.name).i32(await.millis);
             case Names names -> out.u8(6).text(names.from).i32(names.most);
             case Replicate replicate -> out.u8(7).bool(replicate.isOn);
+            case Floor floor -> out.u8(8).i64(floor.token);
         }
     }
 }

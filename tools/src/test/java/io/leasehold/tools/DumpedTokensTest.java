@@ -1,0 +1,67 @@
+package io.leasehold.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.RemoteLock;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A new cluster replaces one whose clock was once ahead.
+@Timeout(180)
+final class DumpedTokensTest {
+    @TempDir
+    Path root;
+
+    private static long token(TestCluster cluster) {
+        RemoteLock lock = cluster.connect().lock("till");
+        lock.lock();
+        try {
+            return lock.token();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private TestCluster start(String name, Duration error) {
+        TestCluster cluster = TestCluster.durable(root.resolve(name), 1);
+        cluster.node(0).wallClock(InstantSource.offset(InstantSource.system(), error));
+        cluster.startAll().awaitFormed();
+        cluster.node(0).heal();
+        return cluster;
+    }
+
+    private static void succeed(String... arguments) {
+        assertThat(Shell.execute(arguments)).matches(printed -> printed.code() == 0).asString().doesNotContain("lacks");
+    }
+
+    @Test
+    void aRestoreSkipsWhatWasGrantedAfterTheDump() {
+        String file = root.resolve("dump").toString();
+        try (TestCluster old = start("old", Duration.ofHours(1)); TestCluster fresh = start("new", Duration.ZERO)) {
+            succeed("dump", "--node", old.list(), file);
+            long last = token(old);
+            succeed("restore", "--node", fresh.list(), file);
+            assertThat(token(fresh)).isGreaterThan(last);
+        }
+    }
+
+    @Test
+    void aRestoreThatCannotKnowAsksForTheFloor() {
+        String file = root.resolve("dump").toString();
+        try (TestCluster old = start("old", Duration.ofDays(400)); TestCluster fresh = start("new", Duration.ZERO)) {
+            long floor = token(old) + 1000;
+            old.stop(0);
+            succeed("dump", "--data", old.node(0).directory().toString(), file);
+            assertThat(Shell.execute("restore", "--node", fresh.list(), file)).matches(printed -> printed.code() != 0).asString()
+                    .contains("token-floor");
+            succeed("members", "token-floor", String.valueOf(floor), "--node", fresh.list());
+            succeed("restore", "--node", fresh.list(), file);
+            assertThat(token(fresh)).isGreaterThan(floor);
+        }
+    }
+}
