@@ -2,14 +2,18 @@ package io.leasehold.replication;
 
 import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +70,23 @@ final class SlowLeaderTest {
             Await.until(LONG, "the callers have asked in vain who leads", () -> client.session().roundTrips() >= calls + 3 * KEYS);
             cluster.node(0).heal();
             assertThat(removals).allSatisfy(removal -> assertThat(removal.join()).isEqualTo(DOCUMENT.length));
+        }
+    }
+
+    @Test
+    void theOnlyReplicaKeepsTheLeadThroughAPauseOfItsProcess(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).inProcesses().over(Link.TCP).startAll()) {
+            Leasehold client = cluster.connect();
+            var visits = client.counter("visits").replicas(1).timeout(LONG).open();
+            visits.set(0);
+            var hasty = client.counter("visits").timeout(Duration.ofSeconds(3)).open();
+            long term = Replicas.of(client.members().list(), 1).get(0).term();
+
+            cluster.node(0).pause();
+            assertThatThrownBy(hasty::get).isInstanceOf(NodeUnavailableException.class);
+            cluster.node(0).heal();
+            assertThat(List.of(visits.incrementAndGet(), visits.incrementAndGet())).containsExactly(1L, 2L);
+            assertThat(Replicas.of(client.members().list(), 1).get(0).term()).isEqualTo(term);
         }
     }
 }

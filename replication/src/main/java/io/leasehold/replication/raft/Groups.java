@@ -109,6 +109,7 @@ public final class Groups implements AutoCloseable {
     public void start() {
         FutureTask<Boolean> loading = new FutureTask<>(() -> {
             server.start();
+            PauseMonitor.end(server);
             return true;
         });
         Thread loader = Threads.daemon("leasehold-groups").start(loading);

@@ -41,8 +41,7 @@ final class RatisSettings {
         hurry(properties, timeouts, true);
         // A node that was paused goes on, however long that took.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
-        // A leader that has lost its majority may be the only node that can lead when that returns. A leader also steps down after
-        // a pause of its process that is as long.
+        // A leader that has lost its majority may be the only node that can lead when that returns.
         LeaderElection.setLeaderStepDownWaitTime(properties, of(timeouts.election().multipliedBy(2)));
         // A group of one replica moves by replacing its majority, which is safe because Ratis changes members by joint consensus.
         LeaderElection.setMemberMajorityAdd(properties, true);
