@@ -38,10 +38,11 @@ final class PeerRooms {
     /// @param lackingBytes how much less its replicas store than this node's of the same groups
     void note(int node, long memoryBytes, OptionalLong heapBytes, long lackingBytes) {
         Lead last = byNode.get(node);
-        long heapLead = heapBytes.isPresent() ? heapBytes.getAsLong() - heapRoom.getAsLong() : last == null ? 0 : last.heapBytes;
-        if (last != null && lackingBytes > 0) {
-            // Room that it seems to have gained may be that of the data which it has yet to apply.
-            heapLead = Math.clamp(last.heapBytes, heapLead - lackingBytes, heapLead);
+        long heapLead = last == null ? 0 : last.heapBytes;
+        if (heapBytes.isPresent()) {
+            // Any part of what one of the two has yet to apply may go to the heap, so only a greater change counts.
+            long seen = heapBytes.getAsLong() - heapRoom.getAsLong();
+            heapLead = Math.clamp(heapLead, seen - Math.max(0, lackingBytes), seen - Math.min(0, lackingBytes));
         }
         byNode.put(node, new Lead(memoryBytes - lackingBytes - memoryRoom.getAsLong(), heapLead,
                 lackingBytes - SLACK_BYTES <= Math.min(memoryBytes, heapBytes.orElse(memoryBytes)), clock.getAsLong()));

@@ -35,4 +35,11 @@ final class PeerRoomsTest {
         rooms.noteSilence(1);
         assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
     }
+
+    @Test
+    void aMemberDoesNotSeemSmallBecauseThisNodeLags() {
+        rooms.note(1, 4 * GIBIBYTE, OptionalLong.of(4 * GIBIBYTE), -6 * GIBIBYTE);
+        ownBytes = 4 * GIBIBYTE;
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
+    }
 }
