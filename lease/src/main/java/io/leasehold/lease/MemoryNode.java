@@ -40,6 +40,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A memory node: owns memory, grants leases on it, revokes them in time, and takes no part in reading and writing.
@@ -134,8 +135,8 @@ public final class MemoryNode implements AutoCloseable {
             MemoryNode node = new MemoryNode(options, settings, fabric, control, files);
             // Members that take only tokens would refuse a node that has none.
             if (owned && (!settings.tls().authenticates() || settings.tls().acceptsCertificates() || settings.tls().token().isPresent())) {
-                CompletableFuture<Void> _ = control.whenEnrolled().thenRun(() -> Threads.daemon("leasehold-roster-watch-" + options.node())
-                        .start(() -> node.watchRoster(settings.tls(), secret)));
+                CompletableFuture<Void> _ = control.whenAcquainted().thenRun(() -> Threads
+                        .daemon("leasehold-roster-watch-" + options.node()).start(() -> node.watchRoster(settings.tls(), secret)));
             }
             return node;
         } catch (RuntimeException | Error e) {
@@ -151,7 +152,8 @@ public final class MemoryNode implements AutoCloseable {
         DeviceOptions own = options.device().withAddress(options.device().host(), 0);
         // Setting shared memory up would cost more than all the questions.
         SessionOptions asking = SessionOptions.defaults().withDevice(own.links().contains(Link.TCP) ? own.withLinks(Link.TCP) : own)
-                .withTimeouts(RosterWatch.PERIOD, SessionOptions.defaults().requestTimeout());
+                .withTimeouts(RosterWatch.PERIOD, SessionOptions.defaults().requestTimeout())
+                .withPrincipal(tls.authenticates() ? "" : AccessPolicy.NODE_PRINCIPAL);
         try (RdmaDevice device = RdmaDevice.open(asking.device(), tls)) {
             new RosterWatch(new Enquirer(device, asking, () -> new UUID(secret.nextLong(), secret.nextLong()), asking.clock()),
                     () -> await(control.standing(), "respond"), () -> await(control.roster(), "respond"), control::learn).run(closing);
@@ -190,6 +192,14 @@ public final class MemoryNode implements AutoCloseable {
     @InternalApi
     public void announce(int member, long generation, boolean isActive, String at) {
         control.announce(Listing.first(member, generation, isActive, at));
+    }
+
+    /// Has a volatile node lead clients with its address alone to `cluster`, as that is now and whenever it changes.
+    void follow(Cluster cluster) {
+        Runnable tell = () -> control.expect(cluster.members().stream()
+                .collect(Collectors.toMap(ClusterMember::number, member -> Listing.addressOf(member.address()))));
+        cluster.onChange(tell);
+        tell.run();
     }
 
     /// What the node keeps on the Java heap.

@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.settings.NodeFlag;
 import io.leasehold.lease.internal.settings.NodeSize;
 import io.leasehold.lease.internal.settings.OutOfMemoryExit;
 import io.leasehold.lease.internal.settings.Readiness;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.Rendezvous;
@@ -107,11 +108,13 @@ public final class NodeMain {
         }
         try {
             MemcachedConf memcached = null;
+            List<EndpointAddress> listed = List.of();
             if (parsed.conf() != null) {
                 Discovery discovery = Discovery.read(parsed.conf());
                 memcached = discovery.memcached().orElse(null);
                 if (memcached == null) {
-                    parsed = parsed.listedIn(discovery.listedNodes());
+                    listed = discovery.listedNodes();
+                    parsed = parsed.listedIn(listed);
                 }
             }
             NodeSettings settings = parsed.setup().builder().clusterName(parsed.cluster()).build();
@@ -119,7 +122,7 @@ public final class NodeMain {
                 err.println("leasehold node: warning: the node listens at " + parsed.device().host() + " without authentication, so whoever"
                         + " reaches it may read and change all data; see --tls-cert with --tokens or --tls-ca");
             }
-            run(parsed, settings, memcached, start, in, out, err, asked);
+            run(parsed, settings, memcached, listed, start, in, out, err, asked);
             return 0;
         } catch (CompletionException e) {
             err.println("leasehold node: the node has failed: "
@@ -134,7 +137,7 @@ public final class NodeMain {
         return EXIT_TROUBLE;
     }
 
-    private static void run(NodeArguments arguments, NodeSettings settings, @Nullable MemcachedConf memcached,
+    private static void run(NodeArguments arguments, NodeSettings settings, @Nullable MemcachedConf memcached, List<EndpointAddress> listed,
             BiFunction<NodeOptions, NodeSettings, MemoryNode> start, InputStream in, PrintStream out, PrintStream err,
             CountDownLatch asked) {
         NodeOptions options = arguments.options();
@@ -144,9 +147,11 @@ public final class NodeMain {
         // First, so that a node does not come up where nobody would find it.
         try (WatchedPolicy policy = options.policy() instanceof WatchedPolicy watched ? watched : null;
                 Rendezvous rendezvous = memcached == null ? null : Rendezvous.memcached(memcached, arguments.cluster(), RENDEZVOUS_TIMEOUT);
+                Cluster peers = rendezvous == null || data != null ? Cluster.of(listed) : Cluster.watch(rendezvous);
                 DurableNode durable = data == null ? null : DurableNode.start(options, settings, data, arguments.members());
                 MemoryNode unlessDurable = durable == null ? start.apply(options, settings) : null) {
             MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
+            node.follow(peers);
             onHangup = () -> reload(node, policy, err);
             try (NodeMonitor monitor = arguments.setup().http().map(at -> monitors().start(node, options, settings, at)).orElse(null)) {
                 serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, size, in, out,

@@ -4,17 +4,22 @@ import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.session.OneNode;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.internal.protocol.Feature;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -37,6 +42,26 @@ record NodeNames(SessionCore core) {
         Heap heap = core.call("open heap " + name, new OpenHeap(name, rootBytes, create), Heap.class);
         return new RemoteHeap(core, identity(AccessPolicy.Kind.HEAP, name, heap.heap(), heap.rootOffset(), heap.rootBytes()),
                 heap.created());
+    }
+
+    /// See [Session#claim]. A node of an earlier release takes no claims, so only what it has already counts.
+    boolean claim(AccessPolicy.Kind kind, String name, boolean isForCluster) {
+        if (core.offers(Feature.INTRODUCTIONS)) {
+            return core.call("claim " + name, new ClaimName(kind, name, isForCluster), NameOwner.class).isNode();
+        }
+        String entry = ReservedNames.entryOf(new AccessPolicy.Target(kind, name));
+        // A node of 0.1.0 keeps the entries of names that were freed.
+        boolean canTell = core.checksIdentity() && name.getBytes(StandardCharsets.UTF_8).length <= Catalogue.NAME_BYTES_MAX;
+        return has(kind, name) || !(isForCluster || (canTell && has(AccessPolicy.Kind.NAMED, entry)));
+    }
+
+    private boolean has(AccessPolicy.Kind kind, String name) {
+        try {
+            Object _ = kind == AccessPolicy.Kind.HEAP ? openHeap(name, 0, false) : openNamed(name, 0, false);
+            return true;
+        } catch (NoSuchNameException _) {
+            return false;
+        }
     }
 
     private TargetIdentity identity(AccessPolicy.Kind kind, String name, long id, long offset, long lengthBytes) {

@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
 import com.google.common.hash.Hashing;
+import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.RosterCodec;
 import io.leasehold.rdma.EndpointAddress;
@@ -73,9 +74,7 @@ public final class NodeSettings {
     /// The address that the node states to its cluster, or an empty one if it listens at all of its host's and advertises none.
     String stated(EndpointAddress listening) {
         EndpointAddress at = advertised(listening);
-        // A restarted node has another device at the same port.
-        return at.host().matches("0\\.0\\.0\\.0|\\[[0:]+]") ? ""
-                : (at.port() == 0 ? at : new EndpointAddress(at.provider(), at.host(), at.port(), 0)).toString();
+        return at.host().matches("0\\.0\\.0\\.0|\\[[0:]+]") ? "" : Listing.addressOf(at);
     }
 
     EndpointAddress advertised(EndpointAddress listening) {

@@ -228,6 +228,20 @@ public final class Session implements AutoCloseable {
         return names != null || nodes.any().life().hasPeers();
     }
 
+    /// As [#hasPeers], but the node's last response will do.
+    /// @hidden
+    @InternalApi
+    public boolean hadPeers() {
+        return names != null || nodes.any().life().hadPeers();
+    }
+
+    /// Tells the session's one node of a name that is about to be opened or created, and returns whether that is the node's own.
+    /// @hidden
+    @InternalApi
+    public boolean claim(AccessPolicy.Kind kind, String name, boolean isForCluster) {
+        return new NodeNames(nodes.only("claim")).claim(kind, name, isForCluster);
+    }
+
     /// The other clients of the session's one node.
     /// @hidden
     @InternalApi

@@ -113,7 +113,7 @@ public final class ArenaBuilder {
         Runnable undo = frames::close;
         try {
             boolean isReplicated = name != null && (settings.replicas() > 0 || ReplicatedStore.exists(opener, name, settings.timeout()));
-            Opener home = name == null || isReplicated ? opener : opener.home(AccessPolicy.Kind.NAMED, name, settings.timeout());
+            Opener home = name == null || isReplicated ? opener : opener.claim(AccessPolicy.Kind.NAMED, name, settings.timeout());
             ArenaSessions nodes = new ArenaSessions(home.session(), settings.timeout(), opener.pacing());
             Store<?> store = name == null ? new TemporaryStore(nodes)
                     : isReplicated ? ReplicatedStore.open(nodes, opener, name, settings)

@@ -308,9 +308,19 @@ public final class Leasehold implements AutoCloseable {
         if (structure.replicas() > 0 && structure.kind() != StructureInfo.Kind.LOCK) {
             opener.destroy(structure.description.type(), structure.name());
         } else {
-            Opener home = structure.found.isOfCluster() ? opener.cluster().orElse(opener) : opener;
+            Opener home = structure.found.isOfCluster() ? opener.cluster().orElse(opener) : nodeOf(structure);
             structure.description.type().destroy(home, structure.name());
         }
+    }
+
+    /// [#describe] also finds what another node has under its own names.
+    private Opener nodeOf(StructureInfo structure) {
+        if (structure.kind() == StructureInfo.Kind.LOCK) {
+            return opener;
+        }
+        boolean isNamed = structure.kind() == StructureInfo.Kind.MEMORY;
+        Opener home = opener.home(isNamed ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, structure.name(), TimeLimit.DEFAULT);
+        return home.session().isOfCluster() ? opener : home;
     }
 
     /// See [RemoteHashMap#destroy].

@@ -1,6 +1,7 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -21,7 +22,7 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Objects;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +32,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A reentrant lock that processes share by its name. Its holder has an exclusive lease, which the client renews for as long as it holds
@@ -179,19 +181,64 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
     private Optional<? extends Hold> attemptVolatile(Duration timeout, BooleanSupplier isCancelled) {
         Session own = opener.session();
-        Opener all = !opener.joinsCluster() ? null : persistently(isCancelled, () -> Optional.of(own.hasPeers()))
-                .filter(hasPeers -> hasPeers).flatMap(_ -> opener.cluster()).orElse(null);
-        if (all == null || all.session().roster().hasLeft(own.nodes().getFirst())) {
-            return attemptUnreplicated(Objects.requireNonNullElse(all, opener), timeout, isCancelled);
+        if (own.isOfCluster()) {
+            return attemptInCluster(opener, own.roster().nodesWithOwnLocks(), timeout, isCancelled);
         }
-        return attemptUnreplicated(opener, timeout, isCancelled)
-                .flatMap(atNode -> JointHold.begin(atNode, () -> attemptUnreplicated(all, timeout, isCancelled)));
+        if (!opener.joinsCluster()) {
+            return attemptUnreplicated(opener, timeout, isCancelled);
+        }
+        if (!persistently(isCancelled, () -> Optional.of(own.hadPeers())).orElse(false)) {
+            Optional<LeasedLockHold> alone = attemptUnreplicated(opener, timeout, isCancelled);
+            if (alone.isEmpty() || keepIfAlone(alone.get(), isCancelled)) {
+                return alone;
+            }
+        }
+        return isCancelled.getAsBoolean() ? Optional.empty() : opener.cluster().flatMap(all -> attemptInCluster(all,
+                Stream.concat(own.nodes().stream(), all.session().roster().nodesWithOwnLocks().stream())
+                        .filter(node -> !all.session().roster().hasLeft(node)).distinct().sorted().toList(), timeout, isCancelled));
+    }
+
+    /// This asks after the acquisition, so that whoever tells the node of a cluster later hears of the hold.
+    private boolean keepIfAlone(Hold begun, BooleanSupplier isCancelled) {
+        boolean isAlone = false;
+        try {
+            isAlone = persistently(isCancelled, () -> Optional.of(!opener.session().hasPeers())).orElse(false);
+            return isAlone;
+        } finally {
+            if (!isAlone) {
+                begun.end();
+            }
+        }
+    }
+
+    /// Takes the own locks of `nodes`, in that order, and then the cluster's.
+    private Optional<? extends Hold> attemptInCluster(Opener all, List<Integer> nodes, Duration timeout, BooleanSupplier isCancelled) {
+        if (nodes.isEmpty()) {
+            return attemptUnreplicated(all, timeout, isCancelled);
+        }
+        Supplier<Optional<? extends Hold>> rest = () -> attemptInCluster(all, nodes.subList(1, nodes.size()), timeout, isCancelled);
+        if (!opener.session().isOfCluster() && opener.session().nodes().contains(nodes.getFirst())) {
+            return attemptUnreplicated(opener, timeout, isCancelled).flatMap(atNode -> JointHold.begin(atNode, true, rest));
+        }
+        Optional<Optional<LeasedLockHold>> response = persistently(isCancelled, () -> {
+            try {
+                return Optional.of(begin(all.session().successor(Duration.ZERO).on(nodes.getFirst()), timeout));
+            } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
+                // The cluster's lock must not depend on each node being up and having room.
+                return Optional.empty();
+            }
+        });
+        return response.isEmpty() ? rest.get() : response.get().flatMap(atNode -> JointHold.begin(atNode, false, rest));
     }
 
     private Optional<LeasedLockHold> attemptUnreplicated(Opener home, Duration timeout, BooleanSupplier isCancelled) {
         Session session = home.session();
-        return persistently(isCancelled, () -> WaitLimit.of(opener.session()).attempt(timeout,
-                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock)));
+        return persistently(isCancelled, () -> begin(session, timeout));
+    }
+
+    private Optional<LeasedLockHold> begin(Session session, Duration timeout) {
+        return WaitLimit.of(opener.session()).attempt(timeout,
+                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock));
     }
 
     /// Asks until the node has answered once.

@@ -84,7 +84,8 @@ final class InventoryTest {
             client.counter("counter").open().set(1);
             List<StructureInfo> parts = new ArrayList<>();
             for (MemoryNode node : List.of(first, second)) {
-                try (Leasehold alone = Leasehold.connect(at(node))) {
+                try (Leasehold single = Leasehold.connect(at(node)); Leasehold alone = Leasehold.on(single.session())) {
+                    assertThat(single.list()).map(StructureInfo::name).containsExactly("counter", "map", "queue");
                     alone.list().forEach(part -> parts.addAll(List.of(part, alone.describe(part.name()).orElseThrow())));
                 }
             }

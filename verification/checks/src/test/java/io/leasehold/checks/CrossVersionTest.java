@@ -97,6 +97,20 @@ final class CrossVersionTest {
         }
     }
 
+    @Test
+    void aReleasedNodeThatKnowsNoClusterGivesNoNameASecondMeaning() throws Exception {
+        try (TestCluster nodes = Version.start(List.of(CURRENT, Version.V0_4_0))) {
+            Leasehold single = nodes.client(1);
+            Leasehold listed = nodes.connect();
+            assertThat(listed.lock("l").tryLock()).isTrue();
+            assertThat(single.lock("l").tryLock()).isFalse();
+            single.counter("early").open().set(7);
+            assertThat(listed.counter("early").open().get()).isEqualTo(7);
+            listed.counter("late").open().set(8);
+            assertThatIllegalStateException().isThrownBy(single.counter("late")::open).withMessageContaining("List all nodes");
+        }
+    }
+
     static Stream<Arguments> deploymentsSince030() {
         return Stream.of(Release.values()).filter(release -> release.isAtLeast(Release.V0_3_0)).flatMap(release -> {
             Version old = Version.of(release);

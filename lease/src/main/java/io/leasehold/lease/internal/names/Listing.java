@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.names;
 
 import com.google.common.collect.Comparators;
+import io.leasehold.rdma.EndpointAddress;
 import java.util.Comparator;
 
 /// What a cluster's *roster* says of one node. Of two listings of a node the later one counts, so rosters merge in any order.
@@ -31,6 +32,11 @@ public record Listing(int node, long version, boolean isActive, String address) 
     /// Says that a node was given up while it did not respond.
     public static Listing discarded(int node, long generation) {
         return new Listing(node, generation << Integer.SIZE | DISCARDED, false, "");
+    }
+
+    /// An address as a listing has it. A restarted node has another device at the same port.
+    public static String addressOf(EndpointAddress at) {
+        return (at.port() == 0 ? at : new EndpointAddress(at.provider(), at.host(), at.port(), 0)).toString();
     }
 
     public long generation() {

@@ -91,6 +91,11 @@ public final class ReservedNames {
         return HexFormat.fromHexDigitsToLong(piece, piece.lastIndexOf('~') + 1, piece.length());
     }
 
+    /// What the catalogue entry of a cluster's name is called.
+    public static String entryOf(Target target) {
+        return CATALOGUE_PREFIX + (target.kind() == Kind.HEAP ? "heap/" : "named memory/") + target.name();
+    }
+
     /// The name of the cluster whose catalogue entry this is.
     public static Optional<Target> catalogued(Target target) {
         Matcher entry = CATALOGUE_ENTRY.matcher(target.name());

@@ -23,6 +23,12 @@ public interface Roster {
     /// The node that has the unreplicated locks and their names.
     int lockNode();
 
+    /// The volatile nodes that may have names of their own, in rising order. The first call tells the nodes of each other.
+    List<Integer> nodesWithOwnNames();
+
+    /// As [#nodesWithOwnNames], for the nodes at which a client may hold a lock without the cluster's lock of that name.
+    List<Integer> nodesWithOwnLocks();
+
     /// Whether the node may get new memory.
     boolean isActive(int node);
 

@@ -1,8 +1,11 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.EngineAuthoriser;
 import io.leasehold.lease.internal.node.call.Permit;
@@ -48,6 +51,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -75,6 +79,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     private final CatalogueEntries catalogue;
     private final NameIndex index;
     private final NodeRoster roster;
+    private final OwnNames ownNames;
     private final Map<String, Allocation> named = new HashMap<>();
     private final Map<Long, Allocation> namedById = new HashMap<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
@@ -100,6 +105,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         catalogue = new CatalogueEntries(memory);
         index = new NameIndex(permissions);
         roster = new NodeRoster(self, permissions, new ClusterMemory(named.values(), this::freeName, heaps.values(), this::destroy));
+        ownNames = new OwnNames(options, roster, target -> namesLike(target).contains(target.name()), this::existsInCluster);
         waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
         sessionAllocations = new SessionAllocations(this, memory, permissions);
     }
@@ -133,6 +139,24 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
 
     NodeRoster roster() {
         return roster;
+    }
+
+    OwnNames ownNames() {
+        return ownNames;
+    }
+
+    private Set<String> namesLike(Target target) {
+        return target.kind() == AccessPolicy.Kind.HEAP ? heapsByName.keySet() : named.keySet();
+    }
+
+    /// A registrar has the name's entry, and another node may have a part.
+    private boolean existsInCluster(Target target) {
+        if (roster.standing().node() < Roster.REGISTRARS) {
+            Allocation entry = named.get(ReservedNames.entryOf(target));
+            return entry != null && entry.lengthBytes() >= Long.BYTES && memory.firstWord(entry) != 0;
+        }
+        String prefix = target.name() + "@";
+        return namesLike(target).stream().anyMatch(name -> name.startsWith(prefix) && ReservedNames.isOfCluster(name));
     }
 
     MemoryWaits waits() {
@@ -188,6 +212,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         session.memory.values().forEach(this::free);
         session.memory.clear();
         upkeep.sessionEnded(session);
+        ownNames.sessionEnded(session);
     }
 
     // ---- named memory
@@ -195,6 +220,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     Reply identify(NodeSession session, OpenNamed request) throws RefusedException {
         Named opened = openNamed(session, request);
         onIdentify.accept(named.get(request.name()), opened.created());
+        ownNames.opened(session, named.get(request.name()));
         return new Identified(named.get(request.name()).use().allocation(), opened);
     }
 
@@ -219,6 +245,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         checkMayAddName(session.account);
         space = take(request.bytes(), new Use.Named(++lastId, request.name()), session.account);
         index.add(space);
+        ownNames.created(session, space);
         namedById.put(lastId, space);
         named.put(request.name(), space);
         return new Named(space.offset(), space.lengthBytes(), true);
@@ -330,6 +357,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     void release(Allocation space) {
         namedById.remove(space.use().allocation());
         index.remove(space);
+        ownNames.freed(space);
         evict.accept(space);
         catalogue.freed(space);
         free(space);
@@ -368,6 +396,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
             throw outOfMemory(request.rootBytes(), 0, session.account);
         }
         index.add(heap.root());
+        ownNames.created(session, heap.root());
         heap.users().setCreator(session.id);
         heaps.put(heap.id(), heap);
         heapsByName.put(heap.name(), heap);
@@ -449,6 +478,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     void destroy(NodeHeap heap) {
         onDestroy.accept(heap);
         index.remove(heap.root());
+        ownNames.freed(heap.root());
         heapsByName.remove(heap.name());
         heaps.remove(heap.id());
         List.copyOf(heap.spaces()).forEach(evict);

@@ -30,6 +30,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -137,9 +138,14 @@ public final class NodeControl implements ControlLoop.Turns {
         loop.tell(() -> memory.roster().learn(roster));
     }
 
-    /// Completes on the control thread when a volatile node gets its cluster's id.
-    public CompletableFuture<Void> whenEnrolled() {
-        return memory.roster().whenEnrolled();
+    /// Takes the addresses, by number, that the node's configuration or its registry has.
+    public void expect(Map<Integer, String> peers) {
+        loop.tell(() -> peers.forEach(memory.roster()::expect));
+    }
+
+    /// Completes on the control thread when a volatile node first hears of another.
+    public CompletableFuture<Void> whenAcquainted() {
+        return memory.roster().whenAcquainted();
     }
 
     public CompletableFuture<Standing> standing() {
@@ -147,7 +153,7 @@ public final class NodeControl implements ControlLoop.Turns {
     }
 
     public CompletableFuture<List<Listing>> roster() {
-        return loop.ask(memory.roster()::listings);
+        return loop.ask(memory.roster()::peers);
     }
 
     /// Has the control thread look at the clock.

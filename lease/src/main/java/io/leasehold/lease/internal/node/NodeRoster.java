@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.protocol.RosterCodec;
 import io.leasehold.rdma.EndpointAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +32,9 @@ public final class NodeRoster {
     private final Permissions permissions;
     private final ClusterMemory memory;
     private final NavigableMap<Integer, Listing> listings = new TreeMap<>();
-    private final CompletableFuture<Void> enrolled = new CompletableFuture<>();
+    /// What a list of addresses says, which counts only while the roster names no other node. It makes no member of the node.
+    private final NavigableMap<Integer, Listing> provisional = new TreeMap<>();
+    private final CompletableFuture<Void> acquainted = new CompletableFuture<>();
     /// Differs from the roster's listing of this number once another node has taken that.
     private Listing own;
     private long volatileCluster;
@@ -57,18 +60,72 @@ public final class NodeRoster {
         return self.durable == null ? volatileCluster : self.durable.cluster();
     }
 
-    /// Completes when a volatile node gets its cluster's id.
-    CompletableFuture<Void> whenEnrolled() {
-        return enrolled.copy();
+    /// Completes when a volatile node first hears of another.
+    CompletableFuture<Void> whenAcquainted() {
+        return acquainted.copy();
+    }
+
+    /// Whether the roster itself names another node, which clients of 0.4.0 see too.
+    boolean hasListedPeers() {
+        return namesAnother(listings);
+    }
+
+    boolean hasPeers() {
+        return hasListedPeers() || namesAnother(provisional);
+    }
+
+    private boolean namesAnother(Map<Integer, Listing> some) {
+        return some.size() > (some.containsKey(self.node) ? 1 : 0);
+    }
+
+    /// Whether nothing has told a volatile node its cluster, nor that it is alone.
+    boolean isBlank() {
+        return self.durable == null && listings.isEmpty() && provisional.isEmpty();
+    }
+
+    /// The roster, or the provisional one in its place.
+    List<Listing> peers() {
+        return List.copyOf((hasListedPeers() ? listings : provisional).values());
+    }
+
+    List<Listing> provisionalPage(int from) {
+        return hasListedPeers() ? List.of() : provisional.tailMap(from).values().stream().limit(RosterCodec.LISTINGS_MAX).toList();
+    }
+
+    /// It takes the right to change the roster, since clients with one address dial what it lists.
+    Reply introduce(NodeSession session, List<Listing> news) throws RefusedException {
+        check(session, news);
+        if (news.stream().anyMatch(Listing::hasLeft)) {
+            throw MemoryDesk.bad("a peer has no address");
+        }
+        news.forEach(this::mergeProvisional);
+        return new Done();
+    }
+
+    /// Takes an address from the node's configuration or its registry.
+    void expect(int node, String address) {
+        Listing known = provisional.getOrDefault(node, Listing.absent(node));
+        if (!known.address().equals(address)) {
+            mergeProvisional(new Listing(node, known.version() + 1, true, address));
+        }
+    }
+
+    private void mergeProvisional(Listing listing) {
+        if (self.durable == null) {
+            provisional.merge(listing.node(), listing, Listing::later);
+            noteAcquaintance();
+        }
+    }
+
+    private void noteAcquaintance() {
+        if (self.durable == null && hasPeers()) {
+            acquainted.complete(null);
+        }
     }
 
     Standing standing() {
         return new Standing(cluster(), self.durable == null ? self.clusterName : "", self.epoch, self.durable != null, durableBelow,
                 self.address, digest, own);
-    }
-
-    List<Listing> listings() {
-        return List.copyOf(listings.values());
     }
 
     RosterPage page(int from) {
@@ -139,7 +196,6 @@ public final class NodeRoster {
         }
         if (self.durable == null && cluster != 0) {
             volatileCluster = cluster;
-            enrolled.complete(null);
         }
     }
 
@@ -175,6 +231,7 @@ public final class NodeRoster {
     private void merge(List<Listing> news) {
         news.forEach(listing -> listings.merge(listing.node(), listing, Listing::later));
         digest = listings.isEmpty() ? 0 : Hashing.farmHashFingerprint64().hashUnencodedChars(listings.toString()).asLong();
+        noteAcquaintance();
         // A volatile node that has left stays out, whoever gets its number.
         if (!isDiscarded && (self.durable != null || own.isAbsent() || !own.hasLeft())) {
             own = listings.getOrDefault(self.node, own);

@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
 import io.leasehold.lease.internal.protocol.ControlMessage.ClientPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Count;
 import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
@@ -35,6 +36,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
@@ -44,6 +46,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
@@ -121,6 +124,7 @@ final class RequestDesk {
             switch (request) {
                 case ReadStanding() -> connection.send(requestId, memory.roster().standing());
                 case ReadRoster(int from) -> connection.send(requestId, memory.roster().page(from));
+                case ReadPeers(int from) -> connection.send(requestId, memory.ownNames().page(from));
                 default -> connection.fail();
             }
             return;
@@ -140,7 +144,7 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _, ReadStanding _, ListClients _, ReadWallClock _, ReadHeapUse _ ->
+            case MoreKeys _, ReadRoster _, ReadStanding _, ReadPeers _, ListClients _, ReadWallClock _, ReadHeapUse _ ->
                 connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
@@ -275,6 +279,9 @@ final class RequestDesk {
                 case ReadStanding() -> memory.roster().standing();
                 case Enrol enrol -> memory.roster().enrol(session, enrol);
                 case Relist relist -> memory.roster().relist(session, relist);
+                case ReadPeers(int from) -> memory.ownNames().page(session, from);
+                case Introduce introduce -> memory.roster().introduce(session, introduce.listings());
+                case ClaimName claim -> memory.ownNames().claim(session, claim);
                 case Seal seal -> seals.seal(session, seal);
                 case Unseal unseal -> seals.unseal(session, unseal);
                 case Forward forward -> seals.forward(session, forward);

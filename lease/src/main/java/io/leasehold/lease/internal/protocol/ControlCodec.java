@@ -21,6 +21,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
+import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
 import io.leasehold.lease.internal.protocol.ControlMessage.ClientPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Count;
 import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
@@ -43,12 +44,14 @@ import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.Names;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
@@ -56,9 +59,11 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
+import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
@@ -131,8 +136,8 @@ import java.util.UUID;
 /// | 21 | Identify | 149 | Standing |
 /// | 22 | ReplaceNamed | 150 | HeapUse |
 /// | 23 | DestroyHeapById | 151 | SideKey |
-/// | 24 | PollNotices | | |
-/// | 25 | AddWriter | | |
+/// | 24 | PollNotices | 152 | PeerPage |
+/// | 25 | AddWriter | 153 | NameOwner |
 /// | 26 | RemoveWriter | | |
 /// | 27 | AllocateAs | | |
 /// | 28 | RetireAs | | |
@@ -159,6 +164,9 @@ import java.util.UUID;
 /// | 49 | ReadHeapUse | | |
 /// | 50 | OpenSide | | |
 /// | 51 | DropSide | | |
+/// | 52 | ReadPeers | | |
+/// | 53 | Introduce | | |
+/// | 54 | ClaimName | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -300,6 +308,9 @@ public final class ControlCodec {
             case ReadStanding _ -> Opcode.READ_STANDING;
             case Enrol _ -> Opcode.ENROL;
             case Relist _ -> Opcode.RELIST;
+            case ReadPeers _ -> Opcode.READ_PEERS;
+            case Introduce _ -> Opcode.INTRODUCE;
+            case ClaimName _ -> Opcode.CLAIM_NAME;
             case Seal _ -> Opcode.SEAL;
             case Unseal _ -> Opcode.UNSEAL;
             case Forward _ -> Opcode.FORWARD;
@@ -330,6 +341,8 @@ public final class ControlCodec {
             case ClientPage _ -> Opcode.CLIENT_PAGE;
             case WallClock _ -> Opcode.WALL_CLOCK;
             case HeapUse _ -> Opcode.HEAP_USE;
+            case PeerPage _ -> Opcode.PEER_PAGE;
+            case NameOwner _ -> Opcode.NAME_OWNER;
             case SideKey _ -> Opcode.SIDE_KEY;
         };
     }
@@ -359,10 +372,8 @@ public final class ControlCodec {
                 writer.u64(heap).u8(WireCode.of(kind)).u64(min).u64(preferred);
             case Retire(long heap, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap));
             case DestroyHeap(String name) -> writer.text(name, NAME_BYTES_MAX);
-            case Unprotect() -> { }
-            case Goodbye() -> { }
+            case Unprotect(), Goodbye(), Report(), ReadStanding(), ReadWallClock() -> { }
             case RenameNamed(String from, String name) -> writer.text(from, NAME_BYTES_MAX).text(name, NAME_BYTES_MAX);
-            case Report() -> { }
             case AcquireIn(long allocation, Acquire first, List<Range> others) ->
                 writeRequest(new AcquireAll(first, others), writer.u64(allocation));
             case Identify(OpenNamed open) -> writeRequest(open, writer);
@@ -383,10 +394,12 @@ public final class ControlCodec {
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
             case ReadRoster(int from) -> writer.u32(from);
             case WriteRoster(List<Listing> listings) -> RosterCodec.write(listings, writer);
-            case ReadStanding() -> { }
             case Enrol(long cluster, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(cluster));
             case Relist(long cluster, long expected, Listing next, boolean discards) ->
                 RosterCodec.write(next, writer.u64(cluster).u64(expected)).bool(discards);
+            case ReadPeers(int from) -> writer.u32(from);
+            case Introduce(List<Listing> listings) -> RosterCodec.write(listings, writer);
+            case ClaimName claim -> writer.bool(claim.kind() == Kind.HEAP).text(claim.name(), NAME_BYTES_MAX).bool(claim.isForCluster());
             case Seal(long heap, long seal, boolean isNew) -> writer.u64(heap).u64(seal).bool(isNew);
             case Unseal(long heap, long seal) -> writer.u64(heap).u64(seal);
             case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
@@ -394,7 +407,6 @@ public final class ControlCodec {
             case ListNames(long after) -> writer.u64(after);
             case ListClients(long after) -> writer.u64(after);
             case ReadHeapUse(int skipped) -> writer.u32(skipped);
-            case ReadWallClock _ -> { }
             case OpenSide(int index, long lease) -> writer.u32(index).u64(lease);
             case DropSide(int index) -> writer.u32(index);
             case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
@@ -481,6 +493,9 @@ public final class ControlCodec {
             case Standing standing -> RosterCodec.write(standing, writer);
             case ClientPage page -> ClientsCodec.write(page.clients(), writer);
             case WallClock(long millis) -> writer.u64(millis);
+            case PeerPage page -> RosterCodec.write(page.listings(),
+                    writer.bool(page.hasPeers()).u32(page.graceMillis()).bool(page.hasOwnNames()).bool(page.hasOwnLocks()));
+            case NameOwner(boolean isNode) -> writer.bool(isNode);
             case HeapUse use -> HeapReportCodec.write(use.report(), writer);
             case Count(int count) -> writer.u32(count);
             case Names(List<NameEntry> entries, long next) -> {
@@ -557,6 +572,9 @@ public final class ControlCodec {
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
             case Opcode.LIST_CLIENTS -> new ListClients(in.u64());
             case Opcode.READ_WALL_CLOCK -> new ReadWallClock();
+            case Opcode.READ_PEERS -> new ReadPeers(in.u32());
+            case Opcode.INTRODUCE -> new Introduce(RosterCodec.read(in));
+            case Opcode.CLAIM_NAME -> new ClaimName(in.bool() ? Kind.HEAP : Kind.NAMED, in.text(NAME_BYTES_MAX), in.bool());
             case Opcode.READ_HEAP_USE -> new ReadHeapUse(in.u32());
             case Opcode.OPEN_SIDE -> new OpenSide(in.u32(), in.u64());
             case Opcode.DROP_SIDE -> new DropSide(in.u32());
@@ -626,6 +644,8 @@ public final class ControlCodec {
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
             case Opcode.SIDE_KEY -> new SideKey(in.u32());
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
+            case Opcode.PEER_PAGE -> new PeerPage(in.bool(), in.u32(), in.bool(), in.bool(), RosterCodec.read(in));
+            case Opcode.NAME_OWNER -> new NameOwner(in.bool());
             case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
@@ -685,6 +705,9 @@ public final class ControlCodec {
         static final int READ_HEAP_USE = 49;
         static final int OPEN_SIDE = 50;
         static final int DROP_SIDE = 51;
+        static final int READ_PEERS = 52;
+        static final int INTRODUCE = 53;
+        static final int CLAIM_NAME = 54;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -710,6 +733,8 @@ public final class ControlCodec {
         static final int STANDING = 149;
         static final int HEAP_USE = 150;
         static final int SIDE_KEY = 151;
+        static final int PEER_PAGE = 152;
+        static final int NAME_OWNER = 153;
 
         private Opcode() {
         }

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.protocol;
 
+import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
@@ -374,6 +375,32 @@ public sealed interface ControlMessage {
     ///
     /// @param discards whether a node that leaves drops all that it holds for its cluster
     record Relist(long cluster, long expected, Listing next, boolean discards) implements Request {
+    }
+
+    /// Asks for the provisional roster from the number `from` on, also before a [Hello]. This and the next two requests need
+    /// [Feature#INTRODUCTIONS].
+    record ReadPeers(int from) implements Request {
+    }
+
+    /// Response to [ReadPeers]. A page that is not full is the last.
+    ///
+    /// @param hasPeers whether the node knows of others; its roster has them if the provisional one is empty
+    /// @param graceMillis how much longer a node that may have restarted expects to hear of others
+    /// @param hasOwnNames whether it has a name outside its cluster's, other than a lock
+    /// @param hasOwnLocks whether a client may hold a lock of the node without the cluster's lock of that name
+    record PeerPage(boolean hasPeers, int graceMillis, boolean hasOwnNames, boolean hasOwnLocks, List<Listing> listings) implements Reply {
+    }
+
+    /// Merges listings into the provisional roster.
+    record Introduce(List<Listing> listings) implements Request {
+    }
+
+    /// Announces that the client will open or create a name, as the cluster's or as the node's own. The first claim wins.
+    record ClaimName(Kind kind, String name, boolean isForCluster) implements Request {
+    }
+
+    /// Response to [ClaimName].
+    record NameOwner(boolean isNode) implements Reply {
     }
 
     /// Makes a heap read-only for all sessions, for a short time.

@@ -42,7 +42,9 @@ public enum Feature {
     /// The node accepts streams of the frames of [CallCodec]. Bit 9 stood for the frames of 0.3.0, and stays unused.
     STREAMS(16),
     /// The node accepts side queue pairs, and opens leases on them.
-    SIDE_PAIRS(17);
+    SIDE_PAIRS(17),
+    /// The node keeps a provisional roster, and says whether a name is its own.
+    INTRODUCTIONS(18);
 
     private final int bit;
 

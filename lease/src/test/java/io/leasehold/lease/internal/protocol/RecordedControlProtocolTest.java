@@ -336,4 +336,18 @@ final class RecordedControlProtocolTest {
         assertThat(Feature.decode(new byte[] {0, 0x40})).containsExactly(Feature.STANDING);
         assertThat(Listing.discarded(1, 2).version()).isEqualTo(0x2_ffff_ffffL);
     }
+
+    /// These are newer than 0.4.0.
+    @Test
+    void theMessagesOfIntroductionsKeepTheirBytes() throws MalformedMessageException {
+        List<Listing> listings = List.of(new Listing(1, 2, true, "a:1"));
+        String listed = "010001000200000000000000010300613a31";
+        assertRecorded(new ControlMessage.ReadPeers(1), "044c340014000000080706050403020101000000");
+        assertRecorded(new ControlMessage.Introduce(listings), "044c3500220000000807060504030201" + listed);
+        assertRecorded(new ControlMessage.ClaimName(Kind.HEAP, "a", false), "044c3600150000000807060504030201" + "0101006100");
+        assertRecorded(new ControlMessage.PeerPage(true, 2, false, true, listings),
+                "044c9800290000000807060504030201" + "01020000000001" + listed);
+        assertRecorded(new ControlMessage.NameOwner(true), "044c990011000000080706050403020101");
+        assertThat(Feature.decode(new byte[] {0, 0, 4})).containsExactly(Feature.INTRODUCTIONS);
+    }
 }

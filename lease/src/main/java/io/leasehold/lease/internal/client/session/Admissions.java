@@ -143,14 +143,12 @@ final class Admissions {
 
     /// What a node states counts, unless that is nothing, or a loopback address while the command has reached it by another.
     static String addressOf(Standing standing, EndpointAddress dialled) {
-        // A restarted node has another device at the same port.
-        String reached = (dialled.port() == 0 ? dialled : new EndpointAddress(dialled.provider(), dialled.host(), dialled.port(), 0))
-                .toString();
+        String reached = Listing.addressOf(dialled);
         return standing.address().isEmpty() || (isLoopback(standing.address()) && !isLoopback(reached)) ? reached : standing.address();
     }
 
     /// Such an address is of no use to other hosts, and neither is an empty one.
-    private static boolean isLoopback(String address) {
+    static boolean isLoopback(String address) {
         return address.isEmpty() || EndpointAddress.parse(address).host().matches("(?i)localhost|127\\..*|\\[::1]");
     }
 

@@ -63,6 +63,10 @@ public final class Allegiance {
         return members;
     }
 
+    Enquirer enquirer() {
+        return enquirer;
+    }
+
     /// 0 while the nodes state none.
     long cluster() {
         return id;

@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.client.control.IdleSessionTracker;
 import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
@@ -52,6 +53,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     private final KnownMembers.Seeds seeds;
     private final Allegiance allegiance;
     private final KnownMembers members;
+    private final Introductions introductions;
     private final RdmaDevice device;
     private final boolean ownsDevice;
     private final SessionOptions options;
@@ -90,6 +92,8 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         this.seeds = seeds;
         this.allegiance = allegiance;
         members = allegiance.members();
+        introductions = new Introductions(this, allegiance,
+                node -> Optional.ofNullable(lives.get(node)).map(life -> life.current().epoch()).orElse(0L));
         this.device = device;
         this.ownsDevice = ownsDevice;
         this.options = options;
@@ -172,7 +176,11 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
                     .filter(core -> core.state().isOpen() && !members.hasLeft(core.node())).toList();
             int count = polls.incrementAndGet();
             if (!open.isEmpty()) {
-                sessionRoster().learnFrom(open.get(Math.floorMod(count, open.size())));
+                SessionCore next = open.get(Math.floorMod(count, open.size()));
+                sessionRoster().learnFrom(next);
+                open.stream().filter(core -> core.life().equals(borrowed) && core.offers(Feature.INTRODUCTIONS) && !members.isDurable)
+                        .forEach(own -> members.adopt(own.node(), own.provisionalRoster(own.peers(0))));
+                introductions.poll(next, count);
                 return;
             }
             boolean hasMember = seeds.isList() && count % IDLE_POLLS == 0
@@ -371,7 +379,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
 
     private SessionRoster sessionRoster() {
         return new SessionRoster(this, this::isConnected, allegiance,
-                at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE), this::reconnect);
+                at -> new SessionLife(device, false, () -> at, options, ids, SessionLife.Kind.SINGLE), this::reconnect, introductions);
     }
 
     private void reconnect(int node) {

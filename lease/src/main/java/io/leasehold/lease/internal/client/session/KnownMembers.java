@@ -4,6 +4,7 @@ import static io.leasehold.lease.internal.names.Roster.REGISTRARS;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Streams;
 import io.leasehold.lease.ClusterMember;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.names.Listing;
@@ -43,6 +44,8 @@ public final class KnownMembers {
     /// The nodes whose address in the roster has changed, so that the program's is out of date.
     private final Set<Integer> moved = ConcurrentHashMap.newKeySet();
     private final List<IntConsumer> discardListeners = new CopyOnWriteArrayList<>();
+    /// Takes the place of a program's only address.
+    private volatile List<ClusterMember> adopted = List.of();
     private volatile boolean isOutOfOrder;
     volatile boolean isDurable;
 
@@ -55,6 +58,31 @@ public final class KnownMembers {
     KnownMembers(Seeds seeds, String provider) {
         this.seeds = seeds;
         this.provider = provider;
+    }
+
+    private List<ClusterMember> named() {
+        return adopted.isEmpty() ? seeds.members.get() : adopted;
+    }
+
+    /// Goes on as if the program, which has named only `node`, had listed that node's provisional roster.
+    void adopt(int node, List<Listing> provisional) {
+        Map<Integer, EndpointAddress> all = new TreeMap<>();
+        provisional.forEach(listing -> all.put(listing.node(), parse(listing.address())));
+        all.put(node, seeds.members.get().getFirst().address());
+        if (all.size() > 1) {
+            adopted = all.entrySet().stream().map(one -> new ClusterMember(one.getKey(), one.getValue(), 0, 0, false)).toList();
+        }
+    }
+
+    /// The program's addresses at which a node has said that it is `node`.
+    List<EndpointAddress> claimants(int node) {
+        return said.keySet().stream().filter(at -> said.getOrDefault(at, -1) == node && seedAddresses().contains(at)).toList();
+    }
+
+    /// The program's address for a node that may never have responded.
+    Optional<EndpointAddress> presumed(int node) {
+        return Streams.concat(claimants(node).stream(), seed(node).map(ClusterMember::address).stream(), seedAddresses().stream())
+                .filter(at -> said.getOrDefault(at, node) == node).findFirst();
     }
 
     /// Has `listener` run with the number of each node that turns out to be discarded. It must not block.
@@ -110,12 +138,12 @@ public final class KnownMembers {
     }
 
     List<EndpointAddress> seedAddresses() {
-        return Lists.transform(seeds.members.get(), ClusterMember::address);
+        return Lists.transform(named(), ClusterMember::address);
     }
 
     /// Up to `count` of the program's addresses, without those that the registry suspects.
     List<EndpointAddress> likelySeeds(int count) {
-        return seeds.members.get().stream().filter(member -> !member.isSuspect()).limit(count).map(ClusterMember::address).toList();
+        return named().stream().filter(member -> !member.isSuspect()).limit(count).map(ClusterMember::address).toList();
     }
 
     /// The roster's addresses of the members.
@@ -131,9 +159,9 @@ public final class KnownMembers {
         return !listings.isEmpty();
     }
 
-    /// Whether the roster has other nodes than `node`, or has had them.
+    /// Whether either roster has other nodes than `node`, or has had them.
     boolean hasPeersOf(int node) {
-        return listings.keySet().stream().anyMatch(other -> other != node);
+        return !adopted.isEmpty() || listings.keySet().stream().anyMatch(other -> other != node);
     }
 
     List<Listing> listings() {
@@ -161,13 +189,13 @@ public final class KnownMembers {
     }
 
     private Optional<ClusterMember> seed(int node) {
-        List<ClusterMember> all = seeds.members.get();
+        List<ClusterMember> all = named();
         int position = Collections.binarySearch(Lists.transform(all, ClusterMember::number), node);
         return position < 0 ? Optional.empty() : Optional.of(all.get(position));
     }
 
     List<Integer> numbers() {
-        List<ClusterMember> named = seeds.members.get();
+        List<ClusterMember> named = named();
         if (!isOutOfOrder && listings.isEmpty()) {
             return named.stream().map(ClusterMember::number).toList();
         }

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
+import com.google.common.collect.Iterables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.names.Listing;
@@ -7,6 +8,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -16,18 +18,21 @@ import java.util.function.Supplier;
 /// Has a volatile node read the rosters of the other members in turn. So it learns that it was discarded as soon as it reaches one of them,
 /// whatever its clients know, and all members get what an interrupted command has told only some.
 ///
+/// The node also visits its *neighbour*, which has the next number, and tells it of the cluster if it has restarted.
+///
 /// @param standing of the node itself
-/// @param roster of the node itself
+/// @param roster of the node itself, or its provisional one
 /// @param learn gives the node another's roster
 public record RosterWatch(Enquirer enquirer, Supplier<Standing> standing, Supplier<List<Listing>> roster, Consumer<List<Listing>> learn) {
     /// How long a member may take, and the pause before the next.
     public static final Duration PERIOD = Duration.ofSeconds(1);
 
+    private static final int VISITS_PER_PERIOD = 2;
     private static final System.Logger LOG = System.getLogger(RosterWatch.class.getName());
 
     /// Returns when the node has left, or `stop` opens.
     public void run(CountDownLatch stop) {
-        for (long turn = 0; !Uninterruptibles.awaitUninterruptibly(stop, PERIOD); turn++) {
+        for (long turn = 0; !Uninterruptibles.awaitUninterruptibly(stop, PERIOD.dividedBy(VISITS_PER_PERIOD)); turn++) {
             try {
                 if (!takeTurn(turn)) {
                     return;
@@ -40,16 +45,57 @@ public record RosterWatch(Enquirer enquirer, Supplier<Standing> standing, Suppli
 
     private boolean takeTurn(long turn) {
         Standing own = standing.get();
-        List<Listing> others = roster.get().stream().filter(listing -> listing.node() != own.node() && !listing.hasLeft()).toList();
-        if (!own.hasLeft() && !others.isEmpty()) {
-            // Each node begins with another, so that they do not all ask the same.
-            read(others.get(Math.floorMod(own.node() + turn, others.size())), own).ifPresent(learn);
+        if (own.hasLeft()) {
+            return false;
         }
-        return !own.hasLeft();
+        List<Listing> members = roster.get().stream().filter(listing -> !listing.hasLeft()).toList();
+        // Each node begins with another, so that they do not all ask the same.
+        List<Listing> others = members.stream().filter(listing -> listing.node() != own.node())
+                .sorted(Comparator.comparing(listing -> listing.node() < own.node())).toList();
+        for (Listing next : Iterables.limit(others, Election.VOTERS_MAX)) {
+            if (visit(next, own, members)) {
+                break;
+            }
+        }
+        if (own.cluster() != 0 && !others.isEmpty() && turn % VISITS_PER_PERIOD == 0) {
+            read(others.get(Math.floorMod(turn / VISITS_PER_PERIOD, others.size())), own).ifPresent(learn);
+        }
+        return true;
+    }
+
+    /// Returns whether the member knew its cluster, and so looks after those that follow it.
+    private boolean visit(Listing member, Standing own, List<Listing> members) {
+        return enquirer.ask(addressOf(member), node -> {
+            if (!node.offers(Feature.INTRODUCTIONS)) {
+                return Optional.empty();
+            }
+            boolean hasPeers = node.peers(0).hasPeers();
+            if (!hasPeers) {
+                Standing found = node.standing();
+                if (found.node() == member.node() && !found.isDurable() && found.mayBeNamed(own.clusterName())) {
+                    introduce(node.address(), members);
+                }
+            }
+            return Optional.of(hasPeers);
+        }).orElse(false);
+    }
+
+    private void introduce(EndpointAddress address, List<Listing> members) {
+        SessionLife life =
+                new SessionLife(enquirer.device(), false, () -> address, enquirer.options(), enquirer.ids(), SessionLife.Kind.SINGLE);
+        try {
+            Introductions.tell(life.first(), members);
+        } finally {
+            life.close();
+        }
+    }
+
+    private EndpointAddress addressOf(Listing member) {
+        return EndpointAddress.parse(member.address(), enquirer.options().device().provider());
     }
 
     private Optional<List<Listing>> read(Listing member, Standing own) {
-        return enquirer.ask(EndpointAddress.parse(member.address(), enquirer.options().device().provider()), node -> Optional.of(node)
+        return enquirer.ask(addressOf(member), node -> Optional.of(node)
                 .filter(_ -> node.offers(Feature.STANDING)).map(_ -> node.standing())
                 .filter(other -> other.cluster() == own.cluster() && other.digest() != own.digest()).map(_ -> node.roster()));
     }

@@ -8,6 +8,8 @@ import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.control.Fence;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
+import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
+import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -44,6 +47,7 @@ public final class SessionLife {
     private static final String RESTARTED = "the node was restarted: what the session had there is gone";
     private static final long MEND_PAUSE_NANOS = 1_000_000;
     private static final long CONNECT_PAUSE_NANOS = 10_000_000;
+    private static final Duration GRACE_PAUSE = Duration.ofMillis(20);
     private static final int PAUSE_GROWTH_MAX = 100;
     /// A session ends when it has been cut off for this part of the time that a request may take.
     private static final int PATIENCE_PART = 4;
@@ -64,6 +68,8 @@ public final class SessionLife {
     private final ResumableSession first;
     private volatile ResumableSession latest;
     private volatile @Nullable RuntimeException lastFailure;
+    /// The run of the node that was last asked for its peers.
+    private volatile long askedEpoch;
     /// Opens when the successor that is being connected is published. Guarded by this.
     private CountDownLatch succeeded = new CountDownLatch(0);
 
@@ -117,10 +123,40 @@ public final class SessionLife {
     public boolean hasPeers() {
         return allegiance().filter(allegiance -> {
             if (!allegiance.members().hasPeersOf(first().node())) {
-                address.admit(awaitOpen(0));
+                askForPeers(allegiance.members(), awaitOpen(0));
             }
             return allegiance.members().hasPeersOf(first().node());
         }).isPresent();
+    }
+
+    /// As [#hasPeers], but it asks each run of the node only once.
+    public boolean hadPeers() {
+        return askedEpoch != current().epoch() ? hasPeers()
+                : allegiance().filter(allegiance -> allegiance.members().hasPeersOf(first().node())).isPresent();
+    }
+
+    private void askForPeers(KnownMembers members, SessionCore core) {
+        if (!core.offers(Feature.INTRODUCTIONS) || core.offers(Feature.REPLICATION)) {
+            address.admit(core);
+        } else {
+            PeerPage page = askedEpoch == core.epoch() ? core.peers(0) : awaitGrace(core);
+            if (page.hasPeers()) {
+                address.admit(core);
+                members.adopt(core.node(), core.provisionalRoster(page));
+            }
+        }
+        askedEpoch = core.epoch();
+    }
+
+    /// A node that has just started cannot tell whether it is alone, or has restarted and is about to hear from its neighbour.
+    private PeerPage awaitGrace(SessionCore core) {
+        PeerPage page = core.peers(0);
+        long deadlineNanos = SystemClock.NANOS.getAsLong() + TimeUnit.MILLISECONDS.toNanos(page.graceMillis());
+        while (page.graceMillis() > 0 && SystemClock.NANOS.getAsLong() - deadlineNanos < 0
+                && !Uninterruptibles.awaitUninterruptibly(closed, GRACE_PAUSE)) {
+            page = core.peers(0);
+        }
+        return page;
     }
 
     /// Ends the session if it is with a node that the cluster has discarded. That may not know it, and serve what others have replaced.

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /// @param probe connects a session of its own to an address
 /// @param reconnect waits for a session with a node that is known to run
 record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance allegiance, Function<EndpointAddress, SessionLife> probe,
-        IntConsumer reconnect) implements Roster {
+        IntConsumer reconnect, Introductions introductions) implements Roster {
     private static final System.Logger LOG = System.getLogger(SessionRoster.class.getName());
 
     private KnownMembers members() {
@@ -47,6 +47,20 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance all
     @Override
     public int lockNode() {
         return members().lockNode();
+    }
+
+    @Override
+    public List<Integer> nodesWithOwnNames() {
+        return usable(introductions.findings().withOwnNames());
+    }
+
+    @Override
+    public List<Integer> nodesWithOwnLocks() {
+        return usable(introductions.findings().withOwnLocks());
+    }
+
+    private List<Integer> usable(List<Integer> nodes) {
+        return nodes.stream().filter(node -> !hasLeft(node) && seemsWell(node)).toList();
     }
 
     @Override

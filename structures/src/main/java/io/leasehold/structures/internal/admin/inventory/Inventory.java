@@ -103,7 +103,8 @@ public final class Inventory {
     }
 
     private Inventory home(AccessPolicy.Kind kind, String name) {
-        return opener.cluster().isEmpty() ? this : new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
+        return !opener.session().isOfCluster() && opener.cluster().isEmpty() ? this
+                : new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
     }
 
     public Optional<Found> describe(String name) {

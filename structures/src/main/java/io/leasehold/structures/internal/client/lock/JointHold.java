@@ -4,21 +4,25 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Keeps the hold of a client that has named one node of a volatile cluster. Thread-safe.
+/// Keeps a hold on a volatile cluster's lock, and on one node's own lock of the same name. Thread-safe.
 ///
-/// Clients with a list take the cluster's lock, and released clients with that one address take the node's own lock of the same name. A
-/// lock has no lasting trace by which to tell which of them is in use, so this client takes both.
+/// A client with one address takes only the node's lock if it is of an earlier release, or while the node knows of no cluster. Whoever may
+/// meet such a client takes both.
 public final class JointHold implements Hold {
     private final Hold atNode;
     private final Hold inCluster;
+    private final boolean needsNode;
 
-    private JointHold(Hold atNode, Hold inCluster) {
+    private JointHold(Hold atNode, Hold inCluster, boolean needsNode) {
         this.atNode = atNode;
         this.inCluster = inCluster;
+        this.needsNode = needsNode;
     }
 
     /// Adds the cluster's lock to the node's, or releases that.
-    public static Optional<Hold> begin(Hold atNode, Supplier<Optional<? extends Hold>> attempt) {
+    ///
+    /// @param needsNode whether the hold is lost with the node's lock
+    public static Optional<Hold> begin(Hold atNode, boolean needsNode, Supplier<Optional<? extends Hold>> attempt) {
         Optional<? extends Hold> inCluster = Optional.empty();
         try {
             inCluster = attempt.get();
@@ -28,9 +32,11 @@ public final class JointHold implements Hold {
             }
         }
         return inCluster.map(other -> {
-            CompletableFuture<Void> _ = atNode.whenLost().thenRun(other::lose);
+            if (needsNode) {
+                CompletableFuture<Void> _ = atNode.whenLost().thenRun(other::lose);
+            }
             CompletableFuture<Void> _ = other.whenLost().thenRun(atNode::lose);
-            return new JointHold(atNode, other);
+            return new JointHold(atNode, other, needsNode);
         });
     }
 
@@ -41,7 +47,7 @@ public final class JointHold implements Hold {
 
     @Override
     public boolean isKept() {
-        return atNode.isKept() && inCluster.isKept();
+        return (!needsNode || atNode.isKept()) && inCluster.isKept();
     }
 
     @Override
@@ -58,6 +64,6 @@ public final class JointHold implements Hold {
     @Override
     public boolean end() {
         boolean wasKept = inCluster.end();
-        return atNode.end() && wasKept;
+        return (atNode.end() || !needsNode) && wasKept;
     }
 }

@@ -36,7 +36,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 
 /// Opens an unreplicated map in the layout that it has, and chooses the layout of a new one.
 record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expectedSize, WantedTraits traits)
@@ -69,24 +68,34 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
     @Override
     public Share<MapStore<K, V>> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> shared) {
         String name = wanted.name();
-        if (!heaps.opener().session().isOfCluster()) {
-            Preconditions.checkArgument(settings.partitions() <= 1, "on one node, partitions need replicas: call replicas(1) as well");
-            return use(name).open(heaps, wanted, settings, shared);
-        }
-        Function<RemoteHeap, UnreplicatedMap<K, V>> store = heap -> store(heaps, heap, wanted, settings);
+        boolean isOfCluster = heaps.opener().session().isOfCluster();
+        Opener referrer = heaps.opener().referrer();
+        Preconditions.checkArgument(isOfCluster || settings.partitions() <= 1 || (referrer != null && referrer.session().hadPeers()),
+                "on one node, partitions need replicas: call replicas(1) as well");
         BiFunction<UnreplicatedMap<K, V>, LeaseException, UnreplicatedMap<K, V>> reopen = (gone, cause) -> {
-            if (gone instanceof DirectMap<K, V> spread) {
-                heaps.discard(name, settings.timeout(), spread.handle().heapName(), cause);
-                spread.handle().abandon();
+            Heaps home = heaps.again(name, settings.timeout());
+            if (gone instanceof DirectMap<K, V> whole) {
+                home.discard(name, settings.timeout(), whole.handle().heapName(), cause);
             }
-            return heaps.onHeapAgain(wanted, settings.timeout(), use(name), store);
+            UnreplicatedMap<K, V> next =
+                    home.onHeapAgain(wanted, settings.timeout(), use(name), heap -> store(home, heap, wanted, settings));
+            if (gone instanceof DirectMap<K, V> whole) {
+                whole.stopJanitor();
+                whole.handle().abandon();
+            }
+            return next;
         };
         return heaps.onHeap(wanted, settings.timeout(), use(name), heap -> heaps.opener().shares().of(
-                List.of(PartitionTable.localName(heap), wanted, settings, shared), name,
-                () -> settings.recreates() ? new ReopeningMap<>(new Replaceable<>(store.apply(heap), reopen)) : store.apply(heap)));
+                List.of(isOfCluster ? PartitionTable.localName(heap) : heap, wanted, settings, shared), name, () -> {
+                    UnreplicatedMap<K, V> first = store(heaps, heap, wanted, settings);
+                    return settings.recreates() ? new ReopeningMap<>(new Replaceable<>(first, reopen)) : first;
+                }));
     }
 
     private UnreplicatedMap<K, V> store(Heaps heaps, RemoteHeap heap, Description wanted, HandleSettings settings) {
+        if (!heaps.opener().session().isOfCluster()) {
+            return new DirectMap<>(heaps.attach(wanted, settings.timeout(), use(wanted.name()), heap));
+        }
         TableImage image = TableImage.read(heap);
         if (image.isBlank()) {
             image = create(heaps.opener(), heap, wanted, settings).orElse(image);

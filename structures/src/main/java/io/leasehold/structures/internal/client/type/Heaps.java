@@ -59,12 +59,12 @@ public record Heaps(Opener opener) {
     <E extends Engine<E>, S extends Share.Store> Share<S> open(Description wanted, HandleSettings settings, List<?> options,
             Use<E, S> use) {
         TimeLimit timeout = settings.timeout();
-        Function<RemoteHeap, Handle<E>> attach = heap -> attach(wanted, timeout, use, heap);
         return onHeap(wanted, timeout, use, heap -> opener.shares().of(List.of(heap, wanted, settings, options), wanted.name(), () -> {
-            Handle<E> first = attach.apply(heap);
+            Handle<E> first = attach(wanted, timeout, use, heap);
             return use.store.apply(!settings.recreates() ? first : new Recreating<>(new Replaceable<>(first, (gone, cause) -> {
-                discard(wanted.name(), timeout, gone.heapName(), cause);
-                Handle<E> next = onHeapAgain(wanted, timeout, use, attach);
+                Heaps home = again(wanted.name(), timeout);
+                home.discard(wanted.name(), timeout, gone.heapName(), cause);
+                Handle<E> next = home.onHeapAgain(wanted, timeout, use, found -> home.attach(wanted, timeout, use, found));
                 gone.abandon();
                 return next;
             })));
@@ -96,6 +96,12 @@ public record Heaps(Opener opener) {
                 throw LeaseConflictException.of("other clients keep destroying it", e);
             }
         });
+    }
+
+    /// Where a structure that is gone is to be opened again. Its node may have learned of a cluster meanwhile.
+    public Heaps again(String name, TimeLimit timeout) {
+        Opener referrer = opener.referrer();
+        return referrer == null ? this : referrer.claim(AccessPolicy.Kind.HEAP, name, timeout).heaps();
     }
 
     /// As [#onHeap], for a handle whose structure is gone. A replicated one that has taken the name would hide the new one from all others.

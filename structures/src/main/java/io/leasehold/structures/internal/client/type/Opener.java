@@ -27,26 +27,27 @@ import org.jspecify.annotations.Nullable;
 /// @param connection always returns the same session, which it may have to connect first
 /// @param joinsCluster whether a session with one member of a cluster leads to that cluster's names too
 /// @param creates whether opening a name that is free makes the structure
+/// @param referrer the opener that has found a name among those of this one's node, and decides anew when the structure is gone
 public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster,
-        boolean creates) {
+        boolean creates, @Nullable Opener referrer) {
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
     }
 
     public Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types) {
-        this(connection, pacing, types, new Share.Table(), false, true);
+        this(connection, pacing, types, new Share.Table(), false, true, null);
     }
 
     public Opener joiningCluster() {
-        return new Opener(connection, pacing, types, shares, true, creates);
+        return new Opener(connection, pacing, types, shares, true, creates, null);
     }
 
     public Opener existingOnly() {
-        return new Opener(connection, pacing, types, new Share.Table(), joinsCluster, false);
+        return new Opener(connection, pacing, types, new Share.Table(), joinsCluster, false, null);
     }
 
-    private boolean mayJoin() {
+    boolean mayJoin() {
         return joinsCluster && !session().isOfCluster();
     }
 
@@ -56,26 +57,27 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
     }
 
     /// A node may join a cluster at any time, so this asks one that has had no peers so far, and waits for it.
-    private Optional<Opener> cluster(String what, TimeLimit timeout) {
+    Optional<Opener> cluster(String what, TimeLimit timeout) {
         if (!mayJoin() || !new Retry(what, timeout, pacing).run(Retry.REPEATABLE, session()::hasPeers)) {
             return Optional.empty();
         }
         Session all = session().cluster();
-        return Optional.of(new Opener(() -> all, pacing, types, shares, false, creates));
+        return Optional.of(new Opener(() -> all, pacing, types, shares, false, creates, null));
     }
 
-    /// The way to an unreplicated name. What a member has under its own names comes first, and all else belongs to its cluster.
+    /// The way to an unreplicated name, which is either the cluster's or one node's.
     public Opener home(AccessPolicy.Kind kind, String name, TimeLimit timeout) {
-        return cluster("opening '" + name + "'", timeout).filter(all -> {
-            try {
-                // The member's own structure must not seem to be gone just because its connection broke.
-                Retry.Policy policy = (failure, deadline) -> Retry.REPEATABLE.retries(failure, deadline)
-                        && all.session().nodes().containsAll(session().nodes()) && !has(all.session().successor(Duration.ZERO), kind, name);
-                return !connected("looking '" + name + "' up", timeout, policy, now -> has(now, kind, name));
-            } catch (NodeUnavailableException _) {
-                return true;
-            }
-        }).orElse(this);
+        return new HomeSearch(this, kind, name, timeout, false).find();
+    }
+
+    /// As [#home], for a caller that goes on to create the name if it is free.
+    public Opener claim(AccessPolicy.Kind kind, String name, TimeLimit timeout) {
+        return new HomeSearch(this, kind, name, timeout, creates).find();
+    }
+
+    /// The way to a node's own names.
+    Opener referTo(Session node) {
+        return new Opener(() -> node, pacing, types, shares, false, creates, this);
     }
 
     public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
@@ -142,7 +144,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
         if (catalogue != null) {
             awaitRoster(catalogue.client().peers().layout(), settings.timeout());
         }
-        return plain.open(home(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
+        return plain.open(claim(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
     }
 
     public Description recognise(Spec spec) {

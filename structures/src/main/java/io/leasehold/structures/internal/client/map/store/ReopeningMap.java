@@ -14,7 +14,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Opens the name of a cluster's map again when the map is gone, for caches. The next one may have another layout. Thread-safe.
+/// Opens the name of a map again when the map is gone, for caches. The next one may have another layout. Thread-safe.
 public final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
     private final Replaceable<UnreplicatedMap<K, V>> store;
 

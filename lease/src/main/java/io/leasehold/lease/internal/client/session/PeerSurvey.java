@@ -1,0 +1,84 @@
+package io.leasehold.lease.internal.client.session;
+
+import io.leasehold.lease.internal.client.control.Enquirer;
+import io.leasehold.lease.internal.client.control.Informant;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.rdma.EndpointAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// What the nodes that have responded to a session know of each other, and whether that makes them one cluster.
+record PeerSurvey(KnownMembers members, Enquirer enquirer, Map<Integer, Response> responses) {
+    /// @param address at which other clients would find the node
+    record Response(long epoch, String address, PeerPage page, List<Listing> provisional) {
+        static Response of(SessionCore core) {
+            Optional<Standing> standing = Optional.of(core).filter(node -> node.offers(Feature.STANDING)).map(Informant::standing);
+            String address = standing.map(stated -> Admissions.addressOf(stated, core.address()))
+                    .orElseGet(() -> Listing.addressOf(core.address()));
+            // A node of an earlier release may have any name, and leads to its cluster only once a command has listed it.
+            PeerPage page = core.offers(Feature.INTRODUCTIONS) ? core.peers(0)
+                    : new PeerPage(standing.filter(stated -> !stated.own().isAbsent()).isPresent(), 0, true, false, List.of());
+            return new Response(core.epoch(), address, page, core.provisionalRoster(page));
+        }
+
+        /// Whether the roster itself has the node, which [Allegiance] has then checked.
+        boolean isListed() {
+            return page.hasPeers() && provisional.isEmpty();
+        }
+    }
+
+    /// Why the nodes do not seem to be one cluster, if they do not.
+    Optional<String> objection() {
+        return responses.entrySet().stream().filter(one -> !one.getValue().isListed())
+                .flatMap(one -> rivalOf(one.getKey(), one.getValue()).stream()
+                        .map(rival -> "node " + one.getKey() + " is both at " + one.getValue().address + " and at " + rival)).findFirst();
+    }
+
+    private Optional<String> rivalOf(int node, Response response) {
+        Listing own = response.provisional.stream().filter(listing -> listing.node() == node).findFirst().orElse(Listing.absent(node));
+        List<EndpointAddress> claimants = members.claimants(node);
+        // A node takes the place of a silent one only if nothing shows that it has been serving others.
+        boolean isUnused = !response.page.hasPeers() && !response.page.hasOwnNames();
+        return Stream.concat(known().filter(listing -> listing.node() == node && listing.version() >= own.version()).map(Listing::address),
+                        claimants.stream().filter(_ -> claimants.size() > 1).map(Listing::addressOf))
+                .distinct().filter(address -> !address.equals(response.address) && !address.equals(own.address()))
+                .filter(address -> standingAt(address).map(found -> found.node() == node && found.epoch() != response.epoch)
+                        .orElse(!isUnused)).findFirst();
+    }
+
+    private Optional<Standing> standingAt(String address) {
+        return enquirer.ask(members.parse(address),
+                node -> Optional.of(node).filter(_ -> node.offers(Feature.STANDING)).map(Informant::standing));
+    }
+
+    private Stream<Listing> known() {
+        return Stream.concat(members.listings().stream(), responses.values().stream().flatMap(response -> response.provisional.stream()))
+                .filter(listing -> !members.hasLeft(listing.node()));
+    }
+
+    /// The provisional roster that all should have. A partial list takes nothing away from it.
+    List<Listing> roster() {
+        Map<Integer, Listing> all = new TreeMap<>();
+        known().forEach(listing -> all.merge(listing.node(), listing, Listing::later));
+        boolean isFirst = all.isEmpty();
+        responses.forEach((node, response) -> {
+            Listing listed = all.getOrDefault(node, Listing.absent(node));
+            boolean isBetter = listed.isAbsent() || !response.page.hasPeers()
+                    || (Admissions.isLoopback(listed.address()) && !Admissions.isLoopback(response.address));
+            if (isBetter && !listed.address().equals(response.address)) {
+                all.put(node, new Listing(node, listed.version() + 1, true, response.address));
+            }
+        });
+        // The first list names the nodes that have yet to start. A later one adds only those that respond.
+        for (int node : isFirst ? members.numbers() : List.<Integer>of()) {
+            members.presumed(node).ifPresent(at -> all.putIfAbsent(node, Listing.first(node, 0, true, Listing.addressOf(at))));
+        }
+        return List.copyOf(all.values());
+    }
+}

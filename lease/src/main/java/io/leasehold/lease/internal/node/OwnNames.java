@@ -1,0 +1,129 @@
+package io.leasehold.lease.internal.node;
+
+import io.leasehold.lease.AccessPolicy.Target;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
+import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/// Tracks what a node has outside its cluster's names, so that clients give no name a second meaning. Only the control thread uses it.
+final class OwnNames {
+    /// A claim matters most until its client has created the name, so the oldest can go.
+    private static final int CLAIMS_MAX = 1024;
+    /// Two visits of the neighbour that would tell a restarted node its cluster; see `RosterWatch`.
+    private static final Duration GRACE = Duration.ofSeconds(1);
+    private static final System.Logger LOG = System.getLogger(OwnNames.class.getName());
+
+    private final NodeRoster roster;
+    private final Permissions permissions;
+    private final Predicate<Target> exists;
+    private final Predicate<Target> existsInCluster;
+    private final LongSupplier clock;
+    private final long graceEndNanos;
+    private final Set<Allocation> spaces = new HashSet<>();
+    /// Whether each claimed name is to be the node's own.
+    private final SequencedMap<Target, Boolean> claims = new LinkedHashMap<>();
+    /// What each session that has asked for peers was told.
+    private final Map<NodeSession, Boolean> knowsOfPeers = new HashMap<>();
+    /// The sessions that have opened a lock of the node while they knew of no cluster.
+    private final Set<NodeSession> loneLockers = new HashSet<>();
+    private boolean hasWarned;
+
+    /// @param existsInCluster whether anything at this node shows that its cluster has a name
+    OwnNames(NodeOptions options, NodeRoster roster, Predicate<Target> exists, Predicate<Target> existsInCluster) {
+        this.roster = roster;
+        permissions = new Permissions(options.policy());
+        this.exists = exists;
+        this.existsInCluster = existsInCluster;
+        clock = options.clock();
+        // No peer looks for a node at a port that the system has chosen. A node with a number is unlikely to be alone, and waits longer.
+        int graces = options.device().port() == 0 ? 0 : options.node() == 0 ? 1 : 3;
+        graceEndNanos = clock.getAsLong() + graces * GRACE.toNanos();
+    }
+
+    PeerPage page(int from) {
+        long graceNanos = roster.isBlank() ? Math.max(0, graceEndNanos - clock.getAsLong()) : 0;
+        return new PeerPage(roster.hasPeers(), (int) TimeUnit.NANOSECONDS.toMillis(graceNanos),
+                !spaces.isEmpty() || claims.containsValue(true), !loneLockers.isEmpty(), roster.provisionalPage(from));
+    }
+
+    PeerPage page(NodeSession session, int from) {
+        knowsOfPeers.put(session, roster.hasPeers());
+        if (roster.hasPeers() && loneLockers.contains(session)
+                && session.leases.sorted().stream().noneMatch(lease -> isOwnLock(lease.space))) {
+            loneLockers.remove(session);
+        }
+        return page(from);
+    }
+
+    NameOwner claim(NodeSession session, ClaimName claim) {
+        Target target = new Target(claim.kind(), claim.name());
+        if (exists.test(target) || claims.getOrDefault(target, false)) {
+            return new NameOwner(true);
+        }
+        if (roster.hasPeers() || claims.containsKey(target) || existsInCluster.test(target)) {
+            return new NameOwner(false);
+        }
+        if (permissions.mayChange(session, target)) {
+            claims.put(target, !claim.isForCluster());
+            if (claims.size() > CLAIMS_MAX) {
+                claims.pollFirstEntry();
+            }
+        }
+        return new NameOwner(!claim.isForCluster());
+    }
+
+    /// @param space named memory, or the root of a heap
+    void created(NodeSession session, Allocation space) {
+        String name = space.target().name();
+        if (!ReservedNames.isLock(name, space.lengthBytes()) && !ReservedNames.isOfCluster(name)
+                && ReservedNames.clusterArenaOf(name).isEmpty()) {
+            claims.remove(space.target());
+            spaces.add(space);
+            warnIfUnaware(session, name);
+        }
+    }
+
+    void opened(NodeSession session, Allocation space) {
+        if (!knowsOfPeers.getOrDefault(session, false) && isOwnLock(space)) {
+            loneLockers.add(session);
+            warnIfUnaware(session, space.target().name());
+        }
+    }
+
+    private static boolean isOwnLock(Allocation space) {
+        return ReservedNames.isLock(space.target().name(), space.lengthBytes()) && !ReservedNames.isLikePart(space.target().name());
+    }
+
+    /// A refusal would break released programs, which may mean the node's own name.
+    private void warnIfUnaware(NodeSession session, String name) {
+        if (!hasWarned && roster.hasPeers() && !roster.hasListedPeers() && !knowsOfPeers.containsKey(session)) {
+            hasWarned = true;
+            LOG.log(System.Logger.Level.WARNING, "a client uses ''{0}'' as a name of this node alone, although the node has a cluster. If"
+                    + " it means the name of the cluster, upgrade it or give it all addresses", name);
+        }
+    }
+
+    void freed(Allocation space) {
+        spaces.remove(space);
+    }
+
+    void sessionEnded(NodeSession session) {
+        knowsOfPeers.remove(session);
+        loneLockers.remove(session);
+    }
+}
