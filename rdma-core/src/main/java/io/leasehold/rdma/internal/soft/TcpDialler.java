@@ -4,12 +4,13 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.QueuePairAddress;
 import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
+import io.leasehold.rdma.internal.HostResolver;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.tls.Handshake;
 import io.leasehold.rdma.internal.tls.TlsChannel;
 import java.io.IOException;
-import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -129,7 +130,8 @@ final class TcpDialler implements PendingConnection {
         }
         opening.setOption(StandardSocketOptions.TCP_NODELAY, true);
         phase = "connect";
-        opening.socket().connect(new InetSocketAddress(remote.host(), remote.port()), millisUntil(deadline));
+        Socket socket = opening.socket();
+        HostResolver.OF_PROCESS.connect(remote.host(), remote.port(), address -> socket.connect(address, millisUntil(deadline)));
         if (device.tls().isEnabled()) {
             phase = "TLS";
             opening = new TlsChannel(opening, Handshake.dial(device.tls(), opening.socket(), remote.host(), remote.port(), deadline));

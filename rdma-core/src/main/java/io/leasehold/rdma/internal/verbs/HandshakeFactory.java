@@ -2,10 +2,10 @@ package io.leasehold.rdma.internal.verbs;
 
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Tls;
+import io.leasehold.rdma.internal.HostResolver;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.tls.Handshake;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -58,7 +58,8 @@ final class HandshakeFactory {
     }
 
     private static void connect(Socket socket, EndpointAddress remote, long deadlineNanos) throws IOException {
-        socket.connect(new InetSocketAddress(remote.host(), remote.port()), Math.max(1, NicClock.millisUntil(deadlineNanos)));
+        HostResolver.OF_PROCESS.connect(remote.host(), remote.port(),
+                address -> socket.connect(address, Math.max(1, NicClock.millisUntil(deadlineNanos))));
         socket.setTcpNoDelay(true);
     }
 
