@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the groups of a node what the catalogue says. Each round compares the two anew, so a step that fails or is interrupted by a crash
@@ -29,6 +30,9 @@ final class GroupReconciler {
     private static final System.Logger LOG = System.getLogger(GroupReconciler.class.getName());
     /// A group returns to its first node when that has been back for so long, which keeps the leaders spread.
     private static final Duration RETURN_AFTER = Duration.ofSeconds(5);
+    /// A node that is known by name may be back at another address, while a client's DNS server keeps the old one for 30 s.
+    private static final Duration RETURN_BY_NAME_AFTER = RETURN_AFTER.plusSeconds(30);
+    private static final Pattern FIXED_ADDRESS = Pattern.compile("(localhost|[\\d.]+|\\[.*]):\\d+");
     private static final int CATALOGUE = Place.CATALOGUE.group();
 
     private final DataDirectory data;
@@ -199,7 +203,7 @@ final class GroupReconciler {
             if (wanted.isMoving()) {
                 send(new Operation.Moved(group, wanted.nodes()));
             } else if (proposer.replica().contents() instanceof Structures structures) {
-                handOver(wanted, structures);
+                handOver(wanted, structures, layout);
             }
         });
         if (proposer.replica().contents() instanceof Structures structures && errand.isDone()) {
@@ -210,14 +214,18 @@ final class GroupReconciler {
     }
 
     /// A group goes to its first node, and away from one that has suspended an object, but only to a node that runs all its objects.
-    private void handOver(Layout.Group group, Structures structures) {
+    private void handOver(Layout.Group group, Structures structures, Layout layout) {
         int first = group.nodes().getFirst();
         if (structures.hasSuspendedObject()) {
             groups.handOver(group.id(), group.nodes().stream().filter(node -> neighbours.runsObjects(node, group.id())).toList());
-        } else if (neighbours.hasRespondedFor(first, RETURN_AFTER)
+        } else if (layout.member(first).filter(member -> neighbours.hasRespondedFor(first, returnAfter(member.address()))).isPresent()
                 && (structures.objects().isEmpty() || neighbours.runsObjects(first, group.id()))) {
             groups.handBack(group.id(), first);
         }
+    }
+
+    static Duration returnAfter(String address) {
+        return FIXED_ADDRESS.matcher(address).matches() ? RETURN_AFTER : RETURN_BY_NAME_AFTER;
     }
 
     private void send(Operation.OnCatalogue operation) {
