@@ -12,6 +12,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -27,9 +28,7 @@ final class SealedMemory implements AutoCloseable {
     private static final int F_GET_SEALS = 1034;
     private static final int SEALS = 1 | 2 | 4;
     private static final int O_RDWR = 2;
-    // A peer may name anything of this user: neither wait for a pipe nor take a terminal.
-    private static final int O_NOCTTY = 0x100;
-    private static final int O_NONBLOCK = 0x800;
+    private static final int O_PATH = 0x200000;
     private static final int O_CLOEXEC = 0x80000;
     private static final int OWNER_ONLY = 0600;
     private static final int ENOENT = 2;
@@ -70,7 +69,7 @@ final class SealedMemory implements AutoCloseable {
     ///
     /// @throws IOException if there is none at that path, or none that is sealed
     static SealedMemory open(Path path, int bytes) throws IOException {
-        var memory = new SealedMemory(byName("open", path.toString(), O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC));
+        var memory = new SealedMemory(openNamesake(path));
         try (FileChannel channel = memory.channel()) {
             // What is no file in memory has no seals at all, or all but these.
             if ((byDescriptor("fcntl", memory.descriptor, F_GET_SEALS, 0) & SEALS) != SEALS) {
@@ -83,6 +82,21 @@ final class SealedMemory implements AutoCloseable {
         } catch (IOException | RuntimeException | Error e) {
             memory.close();
             throw e;
+        }
+    }
+
+    /// Opens the target of a link only if that is memory with the link's name. From another PID namespace the link may lead to a file of
+    /// this process, which would lose its locks on that file by opening and closing it. `O_PATH` pins the target without opening it.
+    private static int openNamesake(Path link) throws IOException {
+        int pinned = byName("open", link.toString(), O_PATH | O_CLOEXEC);
+        try {
+            Path target = Path.of("/proc/self/fd/" + pinned);
+            if (!Files.readSymbolicLink(target).toString().equals("/memfd:" + link.getFileName() + " (deleted)")) {
+                throw new NoSuchFileException(link.toString(), null, "it leads to another file; is its maker in another PID namespace?");
+            }
+            return byName("open", target.toString(), O_RDWR | O_CLOEXEC);
+        } finally {
+            byDescriptor("close", pinned, 0, 0);
         }
     }
 

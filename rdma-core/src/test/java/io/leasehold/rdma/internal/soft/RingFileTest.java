@@ -122,15 +122,36 @@ final class RingFileTest {
             assertThatThrownBy(() -> rings.find(NAME)).as("%s", other).isInstanceOf(IOException.class);
         }
         Files.delete(path);
-        try (SealedMemory memory = SealedMemory.create("short", 100)) {
+        try (SealedMemory memory = SealedMemory.create(NAME, 100)) {
             Files.createSymbolicLink(path, memory.path());
             assertThatThrownBy(() -> rings.find(NAME)).isInstanceOf(ProtocolViolation.class).hasMessageContaining("100 bytes");
         }
         Files.delete(path);
-        try (SealedMemory memory = SealedMemory.create("empty", RingFile.FILE_BYTES)) {
+        try (SealedMemory memory = SealedMemory.create(NAME, RingFile.FILE_BYTES)) {
             Files.createSymbolicLink(path, memory.path());
             assertThatThrownBy(() -> rings.find(NAME)).isInstanceOf(ProtocolViolation.class)
                     .hasMessageContaining("no file of rings");
+        }
+    }
+
+    /// In another PID namespace, the acceptor's link may lead to any descriptor of the dialler itself.
+    @Test
+    void aLinkToAFileOfTheDiallerLeavesItsLock() throws IOException {
+        Path own = Files.createFile(directory.resolve("own"));
+        Files.createSymbolicLink(directory.resolve(NAME), own);
+        String held = " " + ProcessHandle.current().pid() + " \\S+:" + Files.getAttribute(own, "unix:ino") + " ";
+        try (FileChannel channel = FileChannel.open(own, StandardOpenOption.WRITE); var _ = channel.lock()) {
+            assertThatThrownBy(() -> RingDirectory.open(directory).find(NAME)).isInstanceOf(IOException.class);
+            assertThat(Files.readString(Path.of("/proc/locks"))).containsPattern(held);
+        }
+    }
+
+    @Test
+    void aLinkToTheRingsOfAnotherConnectionMeansTcp() throws IOException {
+        RingDirectory rings = RingDirectory.open(directory);
+        try (RingFile other = rings.create()) {
+            Files.createSymbolicLink(directory.resolve(NAME), Files.readSymbolicLink(directory.resolve(other.name())));
+            assertThatThrownBy(() -> rings.find(NAME)).isInstanceOf(NoSuchFileException.class);
         }
     }
 
