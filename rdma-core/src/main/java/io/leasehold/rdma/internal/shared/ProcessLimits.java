@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/// How many more descriptors and threads a process may have, as Linux tells. Other systems count as unlimited. Thread-safe.
+/// The descriptors, threads and locked memory that Linux allows a process. Other systems count as unlimited. Thread-safe.
 public final class ProcessLimits {
     public static final ProcessLimits OWN = new ProcessLimits(Path.of("/"), NicClock::nanos);
 
@@ -23,6 +23,7 @@ public final class ProcessLimits {
     private static final long FRESH_NANOS = 1_000_000_000;
     private static final long FAR = 1024;
     private static final long PER_QUESTION = 4;
+    private static final long CAP_IPC_LOCK = 1 << 14;
 
     private final Path root;
     private final LongSupplier clock;
@@ -79,6 +80,24 @@ public final class ProcessLimits {
     /// For one who is about to make a connection. It does not see the threads of the user's other processes.
     public Room threads() {
         return threads.get();
+    }
+
+    /// The limit on locked memory, or [Long#MAX_VALUE] if none applies or it is unknown.
+    public long lockableBytes() {
+        try {
+            long limit = field("limits", "Max locked memory");
+            return limit == Integer.MAX_VALUE || mayLockAnything() ? Long.MAX_VALUE : limit;
+        } catch (IOException | NumberFormatException _) {
+            return Long.MAX_VALUE;
+        }
+    }
+
+    /// The capability counts only in the initial user namespace, which maps all users.
+    private boolean mayLockAnything() throws IOException {
+        String label = "CapEff:";
+        return read(root.resolve("proc/self/status")).lines().filter(line -> line.startsWith(label))
+                .anyMatch(line -> (Long.parseUnsignedLong(line.substring(label.length()).strip(), 16) & CAP_IPC_LOCK) != 0)
+                && read(root.resolve("proc/self/uid_map")).strip().matches("0\\s+0\\s+4294967295");
     }
 
     private Room countDescriptors() throws IOException {

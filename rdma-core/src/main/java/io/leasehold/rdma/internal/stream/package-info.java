@@ -1,2 +1,2 @@
-/// Byte streams beside the queue pairs of the software fabric. Only the module `lease` uses them, for calls.
+/// What devices offer Leasehold's own modules beyond verbs, such as the byte streams of the software fabric.
 package io.leasehold.rdma.internal.stream;

@@ -20,6 +20,8 @@ import io.leasehold.rdma.internal.AsyncEvents;
 import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.rdma.internal.shared.ProcessLimits;
+import io.leasehold.rdma.internal.stream.PinningDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.Socket;
@@ -35,7 +37,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// An `ibv_context`: it owns all that is made of it, and counts it.
-public final class VerbsDevice implements RdmaDevice {
+public final class VerbsDevice implements RdmaDevice, PinningDevice {
     private static final Duration CLOSING_PATIENCE = Duration.ofSeconds(5);
     private static final System.Logger LOG = System.getLogger(VerbsDevice.class.getName());
 
@@ -176,6 +178,11 @@ public final class VerbsDevice implements RdmaDevice {
     /// The descriptor by which the process commands the device.
     public int commandDescriptor() {
         return RawMemory.getInt(opened.context() + Abi.Context.COMMAND_FD);
+    }
+
+    @Override
+    public long lockableBytes() {
+        return ProcessLimits.OWN.lockableBytes();
     }
 
     @Override

@@ -20,13 +20,16 @@ final class CardAtomics implements Atomics, AutoCloseable {
 
     private final LoopBack loopBack;
     private final MemorySegment memory;
+    private final int piecesMax;
     private final ReentrantLock lock = new ReentrantLock();
     /// By their offsets, the one that was used last at the end.
     private final SequencedMap<Long, MemoryRegion> pieces = new LinkedHashMap<>(16, 0.75f, true);
 
-    CardAtomics(LoopBack loopBack, MemorySegment memory) {
+    /// @param spareBytes the most that it may keep registered
+    CardAtomics(LoopBack loopBack, MemorySegment memory, long spareBytes) {
         this.loopBack = loopBack;
         this.memory = memory;
+        piecesMax = Math.clamp(spareBytes / PIECE_BYTES, 0, PIECES_MAX);
     }
 
     @Override
@@ -55,8 +58,11 @@ final class CardAtomics implements Atomics, AutoCloseable {
 
     /// Returns `null` if the device has no room for a piece, and gives the others back then, since sessions need that room more.
     private @Nullable MemoryRegion pieceWith(long offset) {
+        if (piecesMax == 0) {
+            return null;
+        }
         long start = offset - offset % PIECE_BYTES;
-        if (pieces.size() == PIECES_MAX && !pieces.containsKey(start)) {
+        if (pieces.size() == piecesMax && !pieces.containsKey(start)) {
             pieces.pollFirstEntry().getValue().close();
         }
         try {

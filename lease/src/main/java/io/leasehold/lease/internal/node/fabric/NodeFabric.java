@@ -52,6 +52,7 @@ public final class NodeFabric implements AutoCloseable {
     private final MemorySegment memory;
     private final LeaseBacking backing;
     private final SideLimits sideLimits;
+    private final long spareLockedBytes;
     private final List<FabricPart> parts = new ArrayList<>();
     private final int connectionsMax;
     private final int delegatesMax;
@@ -82,6 +83,7 @@ public final class NodeFabric implements AutoCloseable {
         memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);
         backing = choose(options);
         sideLimits = new SideLimits(device, options, backing);
+        spareLockedBytes = LockedMemory.spareBytes(device, options, backing);
         openParts(options, limits, arena);
     }
 
@@ -200,7 +202,8 @@ public final class NodeFabric implements AutoCloseable {
     /// The atomics for threads other than the control thread, which makes them on the first call.
     public Atomics atomics() {
         if (atomics == null) {
-            atomics = isSoftware() ? new Atomics.OfProcessor(memory) : open(new CardAtomics(open(new LoopBack(device)), memory));
+            atomics = isSoftware() ? new Atomics.OfProcessor(memory)
+                    : open(new CardAtomics(open(new LoopBack(device)), memory, spareLockedBytes));
         }
         return atomics;
     }

@@ -23,7 +23,9 @@ public final class SideLimits {
     SideLimits(RdmaDevice device, NodeOptions options, LeaseBacking backing) {
         DeviceAttributes attributes = device.attributes();
         long deviceKeys = backing == LeaseBacking.WINDOW ? attributes.maxWindows() : attributes.maxRegions() / 2;
-        keysMax = Math.clamp(deviceKeys - options.maxLeases() - options.maxSessions(), 0, KEYS_MAX);
+        // On regions, each key locks the pages of its lease once more.
+        boolean lacksMemory = backing == LeaseBacking.REGION && LockedMemory.spareBytes(device, options, backing) == 0;
+        keysMax = lacksMemory ? 0 : Math.clamp(deviceKeys - options.maxLeases() - options.maxSessions(), 0, KEYS_MAX);
         keys = new Semaphore(keysMax);
         pairs = new Semaphore(keysMax == 0 ? 0
                 : Math.min(device instanceof SoftwareDevice ? SOFTWARE_PAIRS_MAX : PAIRS_MAX, attributes.maxQueuePairs() / PAIRS_PART));
