@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.settings.NodeFlag;
 import io.leasehold.lease.internal.settings.NodeSize;
 import io.leasehold.lease.internal.settings.OutOfMemoryExit;
 import io.leasehold.lease.internal.settings.Readiness;
+import io.leasehold.lease.internal.settings.StrayData;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
 import io.leasehold.rdma.RdmaException;
@@ -142,6 +143,9 @@ public final class NodeMain {
             CountDownLatch asked) {
         NodeOptions options = arguments.options();
         Path data = arguments.data();
+        if (data != null) {
+            StrayData.check(data, Path.of("").toAbsolutePath(), warning -> err.println("leasehold node: warning: " + warning));
+        }
         NodeSize size = NodeSize.here(options.memoryBytes());
         checkLimits(size, options.maxSessions(), err);
         // First, so that a node does not come up where nobody would find it.

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeEnvironmentTest {
     private static NodeArguments parse(Map<String, String> environment, String... arguments) {
@@ -43,5 +45,38 @@ class NodeEnvironmentTest {
         Map.of("MEMROY", "MEMROY names no option", "UNTIL_STDIN_CLOSES", "neither true nor false", "NODE", "--node a-b is no number")
                 .forEach((name, message) -> assertThatThrownBy(() -> parse(Map.of("LEASEHOLD_NODE_" + name, "a-b"), "--memory", "1m"))
                         .isInstanceOf(IllegalArgumentException.class).hasMessageContaining(message));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\"/srv/db\"", "'/srv/db'", "\"/srv/db", "\"\"", "/srv/db # the disk", "# none", "/srv/db;", "~/db", "$HOME/db",
+        "$(HOME)/db", "/srv/${POD}", "/srv/{{ name }}", "%h/db", "=/srv/db", "/srv/a /srv/b", "/srv/db\nport", "/srv/my\\ db"})
+    void aPathThatAFileWouldNotTakeLiterallyIsRefused(String value) {
+        for (String name : List.of("LEASEHOLD_NODE_DATA", "LEASEHOLD_NODE_SETTINGS", "LEASEHOLD_NODE_POLICY")) {
+            assertThatThrownBy(() -> parse(Map.of(name, value), "--memory=1m")).isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining(name).hasMessageNotContaining(value);
+        }
+        assertThat(parse(Map.of("LEASEHOLD_NODE_DATA", value), "--memory=1m", "--data", value).data()).isEqualTo(Path.of(value));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"db", "/srv/db\r", " /srv/db\n", "/srv/node 1", "/mnt/Disk (2)/db", "/srv/o'neil", "/srv/db~1", "/srv/a=b,c#1"})
+    void anOrdinaryPathKeepsItsMeaning(String value) {
+        assertThat(parse(Map.of("LEASEHOLD_NODE_DATA", value), "--memory=1m").data()).isEqualTo(Path.of(value.strip()));
+    }
+
+    @Test
+    void aQuotedClusterAndAnOptionWithTwoValuesAreRefused() {
+        assertThatThrownBy(() -> parse(Map.of("LEASEHOLD_NODE_CLUSTER", "\"shop\""), "--memory=1m")).hasMessageContaining("has quotes");
+        assertThatThrownBy(() -> parse(Map.of("LEASEHOLD_NODE_DATA", "a", "LEASEHOLD_NODE_data", "b"), "--memory=1m"))
+                .hasMessageContaining("two variables");
+    }
+
+    @Test
+    void theRefusalSaysWhereAnEarlierReleaseHasPutTheData(@TempDir Path directory) throws IOException {
+        Path stray = Files.createDirectory(directory.resolve("db # the disk"));
+        Files.createFile(stray.resolve("identity"));
+
+        assertThatThrownBy(() -> parse(Map.of("LEASEHOLD_NODE_DATA", stray.toString()), "--memory=1m"))
+                .hasMessageContaining(stray + " holds");
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.text;
 
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -77,7 +78,13 @@ public final class WordFile {
         }
     }
 
-    private static List<Word> words(String line) {
+    /// Splits one line, and drops its comment.
+    ///
+    /// @throws IllegalArgumentException if it is malformed
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
+    public static List<Word> words(String line) {
         List<Word> words = new ArrayList<>();
         for (Matcher next = WORD.matcher(line); next.lookingAt(); next.region(next.end(), line.length())) {
             String word = next.group(1);

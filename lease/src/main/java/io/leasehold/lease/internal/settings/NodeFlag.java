@@ -73,6 +73,11 @@ public enum NodeFlag {
         return label.equals("FILE") || label.equals("DIR");
     }
 
+    /// Any text is a path or an id, so no later check would notice a mistake in one.
+    boolean takesAnyText() {
+        return takesPath() || this == CLUSTER;
+    }
+
     public static Optional<NodeFlag> of(String option) {
         return Stream.of(values()).filter(flag -> flag.option().equals(option)).findFirst();
     }

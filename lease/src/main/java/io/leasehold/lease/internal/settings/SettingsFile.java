@@ -43,8 +43,23 @@ final class SettingsFile {
         return settings.values;
     }
 
+    /// Whether a file would accept `value`, and read it exactly as it stands.
+    static boolean isLiteral(NodeFlag flag, String value) {
+        try {
+            List<Word> words = WordFile.words(value);
+            checkText(words, 0);
+            return join(words).equals(value) && !(flag.takesPath() && FOR_A_SHELL.matcher(value).matches());
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
+    }
+
+    private static String join(List<Word> words) {
+        return words.stream().map(Word::text).collect(Collectors.joining(" "));
+    }
+
     private void add(List<Word> words, int number) {
-        String line = words.stream().map(Word::text).collect(Collectors.joining(" "));
+        String line = join(words);
         String option = line.replaceFirst("^--", "");
         String name = option.replaceFirst("(?s)[ =].*", "");
         String value = option.substring(name.length()).replaceFirst("^ ?=? ?", "");
@@ -54,8 +69,7 @@ final class SettingsFile {
         if (value.isEmpty() == flag.takesValue()) {
             throw new IllegalArgumentException(name + (value.isEmpty() ? " needs a value" : " takes no value"));
         }
-        // Any text is a path or an id, so no later check would notice a mistake in one.
-        if (flag.takesPath() || flag == NodeFlag.CLUSTER) {
+        if (flag.takesAnyText()) {
             checkText(words, line.length() - value.length());
         }
         checkWithoutQuotingTokens(flag, value);
