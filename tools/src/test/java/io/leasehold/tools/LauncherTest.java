@@ -75,4 +75,16 @@ final class LauncherTest {
         assertThat(cache).hasContent("trained");
         assertThat(Files.readAllLines(root.resolve("inherited"))).hasSize(4).containsOnly("options= lock=0");
     }
+
+    /// A command that runs in the node's container has the node's environment, and must not ask for its JMX port.
+    @Test
+    void onlyANodeGetsTheJmxOptions_andOptionsMayTakeSeveralLines() throws Exception {
+        String commands = bash(Map.of("LEASEHOLD_JAVA_OPTS", "-Xmx1g\n-Dsecond\n", "LEASEHOLD_JMX_OPTS", "-Djmx"), """
+                mkdir bin lib; cp "$0/tools/dist/leasehold" bin; cp "$0/bin/lib/jdk.sh" "$0/tools/dist/aot.sh" lib
+                echo 'runtime_is_25() { true; }' >>lib/jdk.sh; echo 'echo "$@"' >bin/java; chmod +x bin/java
+                for command in node status; do JAVA_HOME=$PWD LEASEHOLD_CACHE_DIR= bash bin/leasehold $command; done
+                """);
+        assertThat(commands.lines()).satisfiesExactly(node -> assertThat(node).contains("-Djmx", "-Xmx1g -Dsecond"),
+                status -> assertThat(status).contains("-Xmx1g -Dsecond").doesNotContain("-Djmx"));
+    }
 }

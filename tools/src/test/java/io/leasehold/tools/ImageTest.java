@@ -1,0 +1,30 @@
+package io.leasehold.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.testsupport.Jvm;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// What can be checked of the container image without an engine.
+@Timeout(120)
+final class ImageTest {
+    @Test
+    void itsModulesRunANodeWithTheJmxAgent() throws Exception {
+        String modules = Pattern.compile("--add-modules (\\S+)").matcher(Files.readString(Path.of("container/Containerfile"))).results()
+                .map(found -> found.group(1)).collect(Collectors.joining(","));
+        // The agent's flag would add its module even beyond the limit.
+        assertThat(modules).contains("jdk.management.agent");
+        Process node = Jvm.of(LeaseholdMain.class).shortLived().options("--limit-modules=" + modules, "-Dcom.sun.management.jmxremote")
+                .arguments("node", "--memory=1m", "--http=0", "--until-stdin-closes").builder().redirectErrorStream(true).start();
+        node.getOutputStream().close();
+
+        assertThat(new String(node.getInputStream().readAllBytes(), UTF_8)).contains("status at http");
+        assertThat(node.waitFor()).isZero();
+    }
+}
