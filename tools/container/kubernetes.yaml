@@ -30,6 +30,10 @@ spec:
   replicas: 3
   # The first member would wait for a majority for ever.
   podManagementPolicy: Parallel
+  # A rolling update ignores the disruption budget, and can stop two members. After each change, run `tools/container/roll leasehold`.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  # DNS servers may keep a member's old address for so long, and `roll` lets the next member run meanwhile.
+  minReadySeconds: 30
   selector:
     matchLabels: {app: leasehold}
   template:
@@ -78,16 +82,18 @@ spec:
             limits: {memory: 1Gi}
           # A member checks its files before it listens, which takes longer the more it holds.
           startupProbe:
-            tcpSocket: {port: http}
+            httpGet: {path: /live, port: http}
+            timeoutSeconds: 5
             periodSeconds: 2
             failureThreshold: 900
           readinessProbe:
             httpGet: {path: /health, port: http}
             periodSeconds: 5
             timeoutSeconds: 5
-          # /health also fails without a majority, and a restart would not bring that back.
+          # /health also fails while a member catches up or lacks a majority, and a restart would help with neither.
           livenessProbe:
-            tcpSocket: {port: http}
+            httpGet: {path: /live, port: http}
+            timeoutSeconds: 5
             failureThreshold: 6
           securityContext:
             allowPrivilegeEscalation: false
