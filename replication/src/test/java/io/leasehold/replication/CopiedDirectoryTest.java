@@ -90,7 +90,7 @@ final class CopiedDirectoryTest {
     }
 
     @Test
-    void aCloneBesideItsRunningOriginalRestartsAndGrows() {
+    void aCloneBesideItsRunningOriginalRestartsAndGrows_andTakesNoLaterCopy() {
         live.startAll();
         stock(copy.startAll().connect()).set(1, "staging");
         copy.restartAll();
@@ -102,6 +102,10 @@ final class CopiedDirectoryTest {
         Replicas.awaitInSync(client, 0, 0, 1, 2, 3);
         assertThat(staged).isEqualTo(Map.of(0, "live", 1, "staging"));
         assertThat(stock(live.connect())).isEqualTo(Map.of(0, "live"));
+
+        List.of(live, copy).forEach(cluster -> cluster.stop(2));
+        Directories.copy(live.node(2).directory(), copy.node(2).directory());
+        assertRefused(copy.node(2), copy.addresses(), "an earlier copy still runs");
     }
 
     @Test

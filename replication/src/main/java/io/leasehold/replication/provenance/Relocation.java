@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Decides what a directory is when it starts at another address than last time. Nothing in it tells a move from a copy, and an original
 /// that is silent may return. So directories that have all left their addresses *fork*: they take a new cluster id, with which they can
@@ -137,11 +138,12 @@ public final class Relocation {
         List<Integer> others = IntStream.range(0, listed.size()).filter(node -> node != self).boxed().toList();
         Map<Integer, Long> clusters = Maps.transformValues(peers.describeAll(others),
                 status -> status.map(NodeAnswer.Status::cluster).orElse(0L));
-        long original = data.identity().cluster();
-        List<NodeAnswer> answers = Maps.filterValues(clusters, id -> id == original).keySet().stream()
-                .flatMap(node -> Introduction.ofStranger(self).sendTo(node, original, peers, TIMEOUT).stream())
-                .filter(answer -> answer instanceof NodeAnswer.Data || Introduction.isUnknownBy(answer)).toList();
+        List<NodeAnswer> answers = askMembersOf(data.identity().cluster(), clusters, peers);
         if (proposed != 0 && answers.isEmpty()) {
+            // A later backup of the originals gives the same id, and has other entries under the fork's terms and indices.
+            if (introductions(askMembersOf(proposed, clusters, peers)).anyMatch(other -> other.ofYou().address().equals(address))) {
+                throw refusal("an earlier copy still runs at these addresses, and has had another directory for node " + self);
+            }
             boolean forks = isMajority(1L + Collections.frequency(clusters.values(), proposed));
             if (forks) {
                 LOG.log(Level.INFO, "all members have new addresses, so node " + self + " goes on with them as a cluster of their own");
@@ -149,8 +151,8 @@ public final class Relocation {
             return forks;
         }
         proposed = 0;
-        boolean hasConsent = provenance.isTrusted() || data.provenance().isInPlace() || answers.stream().anyMatch(answer ->
-                answer instanceof NodeAnswer.Data(byte[] response) && Introduction.decode(response).yourAddresses().contains(address));
+        boolean hasConsent = provenance.isTrusted() || data.provenance().isInPlace()
+                || introductions(answers).anyMatch(other -> other.yourAddresses().contains(address));
         if (!hasConsent && answers.isEmpty() && !others.isEmpty()) {
             return false;
         }
@@ -160,6 +162,18 @@ public final class Relocation {
                     + " node has moved here for good, put an empty file `" + Provenance.TRUSTED + "` into the directory");
         }
         return true;
+    }
+
+    /// Only nodes that are admitted themselves count.
+    private List<NodeAnswer> askMembersOf(long cluster, Map<Integer, Long> clusters, Peers peers) {
+        return Maps.filterValues(clusters, id -> id == cluster).keySet().stream()
+                .flatMap(node -> Introduction.ofStranger(self).sendTo(node, cluster, peers, TIMEOUT).stream())
+                .filter(answer -> answer instanceof NodeAnswer.Data || Introduction.isUnknownBy(answer)).toList();
+    }
+
+    private static Stream<Introduction> introductions(List<NodeAnswer> answers) {
+        return answers.stream()
+                .flatMap(answer -> answer instanceof NodeAnswer.Data(byte[] said) ? Stream.of(Introduction.decode(said)) : Stream.empty());
     }
 
     /// Whether another host may have started with the same directory and settings, as a cloned machine does.

@@ -1,9 +1,13 @@
 package io.leasehold.replication.provenance;
 
+import com.google.common.collect.Maps;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.DirectoryIdentity;
+import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.StoredGroup;
 import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.LogExtent;
 import io.leasehold.replication.raft.LostPromises;
 import io.leasehold.replication.raft.Timeouts;
 import io.leasehold.replication.raft.VoteGuard;
@@ -22,6 +26,7 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /// Has the members remember each other's addresses and logs, and remind each other of those: at a start, before each vote, and with each
@@ -33,7 +38,7 @@ public final class Witnesses implements VoteGuard {
 
     private final DataDirectory data;
     private final Provenance provenance;
-    private final Recovery recovery;
+    private final RewindRecovery recovery;
     private final Peers peers;
     private final Member member;
     private final Duration timeout;
@@ -63,7 +68,7 @@ public final class Witnesses implements VoteGuard {
         this.clock = clock;
         timeout = timeouts.election().multipliedBy(2);
         self = data.identity().node();
-        recovery = new Recovery(self, provenance);
+        recovery = new RewindRecovery(self, provenance);
         savedNanos = clock.getAsLong();
     }
 
@@ -77,8 +82,22 @@ public final class Witnesses implements VoteGuard {
         meanwhile.run();
         asking.values().forEach(CompletableFuture::join);
         isClaiming = false;
+        checkStoredCatalogue();
         throwIfRefused();
         provenance.save();
+    }
+
+    /// A sole voter elects itself as it starts, and its new entries would hide that its log has gone back.
+    private void checkStoredCatalogue() {
+        try {
+            if (!testimony.isEmpty() && GroupFiles.voters(data.root(), CATALOGUE) == 1) {
+                TermIndex last = new StoredGroup(data, CATALOGUE).last();
+                LogExtent stored = new LogExtent(CATALOGUE, last.getTerm(), last, last);
+                Maps.filterValues(testimony, seen -> seen.exceeds(stored)).keySet().forEach(this::refuseAsOutgrown);
+            }
+        } catch (IOException e) {
+            throw DataDirectory.unusable(data.root(), e);
+        }
     }
 
     /// Takes one of the keeper's rounds.
@@ -145,7 +164,10 @@ public final class Witnesses implements VoteGuard {
 
     private Introduction introduction(int to) {
         DirectoryIdentity identity = data.identity();
-        return new Introduction(self, identity.generation(), identity.address(), provenance.moves(), provenance.isRecovering(), logs(),
+        MemberLogs own = logs();
+        // A member that believes itself alone cannot recover, so the others must go on reminding it.
+        boolean isRecovering = provenance.isRecovering() && own.isComplete() && !own.voters().equals(List.of(self));
+        return new Introduction(self, identity.generation(), identity.address(), provenance.moves(), isRecovering, own,
                 provenance.sightingOf(to), member.addresses.apply(to));
     }
 
@@ -171,6 +193,11 @@ public final class Witnesses implements VoteGuard {
         checkLogs();
     }
 
+    private void refuseAsOutgrown(int witness) {
+        refuse("it is from a time when node " + self + " was the only member, and node " + witness + " has joined since. Replace this"
+                + " member, or stop the others to go back to that time");
+    }
+
     private void refuse(String reason) {
         refusal = DataDirectory.unusable(data.root(), new IOException(reason));
     }
@@ -183,8 +210,7 @@ public final class Witnesses implements VoteGuard {
         earlier.forEach((witness, seen) -> own.extents().stream()
                 .filter(log -> seen.exceeds(log) && !data.identity().forgotten().contains(log.group())).findAny().ifPresent(log -> {
                     if (own.voters().equals(List.of(self))) {
-                        refuse("it is from a time when node " + self + " was the only member, and node " + witness + " has joined since."
-                                + " Replace this member, or stop the others to go back to that time");
+                        refuseAsOutgrown(witness);
                     }
                     recovery.begin(witness, log.group());
                     testimony.remove(witness, seen);

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Takes a member whose directory was put back in time from "may have promised anything" to "has caught up". It asks all other members,
 /// since each vote and entry that it has forgotten was asked of it by one of them. Thread-safe.
-final class Recovery {
-    private static final System.Logger LOG = System.getLogger(Recovery.class.getName());
+final class RewindRecovery {
+    private static final System.Logger LOG = System.getLogger(RewindRecovery.class.getName());
 
     private final int self;
     private final Provenance provenance;
@@ -28,7 +28,7 @@ final class Recovery {
     private volatile @Nullable Map<Integer, LostPromises> lost;
     private volatile List<Integer> awaited = List.of();
 
-    Recovery(int self, Provenance provenance) {
+    RewindRecovery(int self, Provenance provenance) {
         this.self = self;
         this.provenance = provenance;
     }
