@@ -59,7 +59,7 @@ final class SlowLeaderTest {
         try (TestCluster cluster = TestCluster.durable(root, 1).memory(384 << 20).over(Link.TCP);
                 ExecutorService threads = Executors.newCachedThreadPool()) {
             // The connection must outlast the pause, however busy the machine is.
-            cluster.clients(usual -> usual.withRequestTimeout(LONG));
+            cluster.clients(usual -> usual.withTimeouts(LONG, LONG));
             cluster.node(0).advertiseRelay();
             Leasehold client = cluster.startAll().connect();
             Map<Integer, byte[]> map = client.map("documents", Codec.INT, Codec.BYTES).replicas(1).timeout(LONG).open();
