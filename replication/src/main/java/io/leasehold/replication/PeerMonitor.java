@@ -96,8 +96,8 @@ final class PeerMonitor {
                 heard.remove(node);
                 rooms.noteSilence(node);
                 if (misses.merge(node, 1, Integer::sum) == MISSES_PER_WARNING) {
-                    LOG.log(Level.WARNING, "node {0} does not respond to node {1}, or belongs to another cluster", String.valueOf(node),
-                            String.valueOf(self));
+                    LOG.log(Level.WARNING, "node {0} does not respond to node {1}: {2}", String.valueOf(node), String.valueOf(self),
+                            peers.lastFailure(node).map(Throwable::getMessage).orElse("its address leads to no member of this cluster"));
                 }
             }
         } catch (IllegalStateException _) {

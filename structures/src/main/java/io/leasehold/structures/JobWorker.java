@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
@@ -10,6 +9,7 @@ import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.client.work.WorkStore;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Rejections;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -135,7 +135,7 @@ public final class JobWorker implements AutoCloseable {
                 shape = store.shape();
             }
         } catch (LeaseException e) {
-            if (e instanceof NoSuchNameException || e instanceof NodeRestartedException || e instanceof AccessDeniedException) {
+            if (e instanceof NoSuchNameException || e instanceof NodeRestartedException || Rejections.isOfPolicy(e)) {
                 throw e;
             }
             LOG.log(Level.WARNING, "a worker of work queue ''{0}'' tries again: {1}", name, e.getMessage());

@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.Cluster;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.admin.rebalance.MovePlan;
@@ -14,6 +15,7 @@ import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -114,6 +116,13 @@ public final class Members {
             Map<Integer, Optional<NodeAnswer.Status>> statuses = askAll();
             if (statuses.values().stream().allMatch(Optional::isEmpty) && !deadline.isOver()) {
                 throw NodeUnavailableException.of("no member responds", null);
+            }
+            if (statuses.values().stream().allMatch(Optional::isEmpty)) {
+                Optional<LeaseException> denial = statuses.keySet().stream().flatMap(node -> client.peers().lastFailure(node).stream())
+                        .filter(Rejections::isOfCredentials).findAny();
+                if (denial.isPresent()) {
+                    throw deadline.lockedOut(denial.get());
+                }
             }
             return statuses;
         }));

@@ -2,6 +2,7 @@ package io.leasehold.tools;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// Nodes that are watched, each by a session that is made when it is needed, and made anew when it broke. For one thread.
 final class Watch implements AutoCloseable {
     private static final NodeReport.Activity NONE = new NodeReport.Activity(0, 0, 0, 0, 0, 0, 0, 0, 0);
+    private static final int CONNECT_ROUND_TRIPS = 16;
+    /// A connection breaks when its node is silent for this part of the request timeout.
+    private static final int SILENCES_PER_REQUEST = 4;
 
     private final List<One> nodes;
 
@@ -70,7 +74,7 @@ final class Watch implements AutoCloseable {
             try {
                 Session open = session;
                 if (open == null) {
-                    open = Session.connect(EndpointAddress.parse(address, options.device().provider()), options, tls);
+                    open = connect();
                     session = open;
                     probe = null;
                 }
@@ -84,6 +88,21 @@ final class Watch implements AutoCloseable {
             } catch (LeaseException | RdmaException | IllegalStateException e) {
                 leave();
                 return new Look(address, null, e.getClass().getSimpleName() + ": " + e.getMessage(), 0, List.of());
+            }
+        }
+
+        /// A silent node costs one timeout. One that responds gets as much for each of the round trips that make a session.
+        private Session connect() {
+            EndpointAddress node = EndpointAddress.parse(address, options.device().provider());
+            try {
+                return Session.connect(node, options, tls);
+            } catch (NodeUnavailableException e) {
+                // Only a node that has accepted the connection can fail otherwise than in the transport.
+                if (e.getCause() instanceof RdmaException) {
+                    throw e;
+                }
+                return Session.connect(node, options.withTimeouts(options.connectTimeout().multipliedBy(CONNECT_ROUND_TRIPS),
+                        options.requestTimeout().multipliedBy(SILENCES_PER_REQUEST)), tls);
             }
         }
 

@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.retry;
 
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -52,8 +54,22 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
 
     /// The failure of an operation whose last attempt has met a conflict or an outage.
     public LeaseException giveUp(LeaseException last) {
-        return last instanceof LeaseConflictException ? conflict(String.valueOf(last.getMessage()), last)
-                : unavailable("its node is unreachable: " + last.getMessage(), last);
+        String why = String.valueOf(last.getMessage());
+        if (last instanceof NodeUnavailableException && Rejections.isOfCredentials(last)) {
+            return lockedOut(last);
+        }
+        return last instanceof LeaseConflictException ? conflict(why, last)
+                : unavailable((Rejections.isOfCapacity(last) ? "its node has no room for it: " : "its node is unreachable: ") + why, last);
+    }
+
+    /// The failure of an operation whose client cannot connect, because of a token or a certificate.
+    public AccessDeniedException lockedOut(LeaseException last) {
+        return AccessDeniedException.of(what + " had no effect, because authentication failed: " + last.getMessage(), last);
+    }
+
+    /// The failure of an operation for which its node has had no room all the while.
+    public CapacityException overloaded(String why) {
+        return CapacityException.of(gaveUp(why));
     }
 
     private String gaveUp(String why) {

@@ -33,6 +33,7 @@ public final class SessionState {
     private final EndpointAddress node;
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
     private final IdleSessionTracker holdings = new IdleSessionTracker(this);
+    private volatile @Nullable RuntimeException refusal;
 
     public SessionState(EndpointAddress node) {
         this.node = node;
@@ -87,6 +88,11 @@ public final class SessionState {
         return node + ": " + (now == null ? "it is open" : now.detail);
     }
 
+    /// Notes how the last attempt to connect a successor has ended. A refusal says more than the end of this session does.
+    public void noteSuccession(@Nullable RuntimeException failure) {
+        refusal = failure instanceof AccessDeniedException || failure instanceof CapacityException ? failure : null;
+    }
+
     /// Does nothing while the session is open.
     public void requireOpen(String operation) {
         if (ending.get() != null) {
@@ -99,6 +105,11 @@ public final class SessionState {
         Ending now = ending.get();
         if (now == null) {
             return new IllegalStateException(operation + ": the session is open");
+        }
+        RuntimeException refused = refusal;
+        if (refused != null) {
+            return NodeUnavailableException.of(operation + ": the session has ended, and a new one was refused: " + refused.getMessage(),
+                    refused);
         }
         return switch (now.why) {
             case CLOSED -> new IllegalStateException("session is closed; " + operation + " at " + node + " was not carried out");

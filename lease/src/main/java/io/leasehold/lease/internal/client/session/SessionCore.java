@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.SessionCounts;
 import io.leasehold.lease.SessionOptions;
@@ -157,9 +158,16 @@ public final class SessionCore implements Informant {
             if (e instanceof RdmaException refusal && refusal.isAuthenticationFailure()) {
                 throw AccessDeniedException.of(node + ": " + refusal.getCause().getMessage(), e);
             }
+            long millis = (SystemClock.NANOS.getAsLong() - start) / 1_000_000;
+            boolean isUnanswered = e instanceof NodeUnavailableException || e instanceof OutcomeUnknownException;
+            // The last step has had only what the others have left of the time, so its own failure would mislead.
+            if (millis >= SystemClock.nanosOf(options.connectTimeout()) / 1_000_000
+                    && (isUnanswered || (e instanceof RdmaException && core.epoch() != 0))) {
+                throw NodeUnavailableException.of(node + ": not connected after " + millis + " ms, although the node has responded; a host"
+                        + " is busy or the link is slow: try again, or raise the connect timeout", null);
+            }
             // A node that closes or restarts meanwhile ends the session, which the caller has never had.
             if (e instanceof RdmaException || e instanceof LeaseExpiredException) {
-                long millis = (SystemClock.NANOS.getAsLong() - start) / 1_000_000;
                 throw NodeUnavailableException.of(node + ": not connected after " + millis + " ms: " + e.getMessage()
                         + "; is the node up, and is this its address?", e);
             }

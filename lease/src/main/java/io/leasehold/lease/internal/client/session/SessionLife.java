@@ -320,6 +320,7 @@ public final class SessionLife {
                         e.getMessage());
             }
             lastFailure = e;
+            ended.current().state().noteSuccession(e);
             address.noteFailure();
             return Long.MAX_VALUE;
         });
@@ -330,6 +331,7 @@ public final class SessionLife {
                 LOG.log(System.Logger.Level.INFO, "{0}: reconnected with a new session", next.state().node());
                 latest = next.resumable();
                 lastFailure = null;
+                ended.current().state().noteSuccession(null);
             }
         });
     }

@@ -11,15 +11,22 @@ import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Premise;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Takes one request to a group's leader, through fail-overs. Not thread-safe.
@@ -30,9 +37,8 @@ final class LeaderSearch {
     private static final int UNASKED_BYTES_MAX = 2 << 20;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
     private static final long PAUSE_MAX_NANOS = 40_000_000;
-    /// A node that has no room for a request gets part of it all the same.
-    private static final long REFUSAL_PAUSE_MAX_NANOS = 100_000_000;
     private static final int ROUNDS_PER_LAYOUT = 8;
+    private static final int CAUSES_MAX = 5;
     /// A caller that does not wait through an outage still gets time to connect.
     private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -43,14 +49,14 @@ final class LeaderSearch {
     private final boolean changes;
     private final @Nullable Binding binding;
     private final Set<Integer> tried = new HashSet<>();
-    /// The nodes whose last attempt has had no response.
-    private final Set<Integer> silent = new HashSet<>();
+    /// Why the last attempt at each node has had no response.
+    private final Map<Integer, LeaseException> failures = new TreeMap<>();
     private long attemptNanos = ClusterClient.ATTEMPT_NANOS;
     private int node;
     private int rounds;
-    private int refusals;
+    /// The leader according to the last node that has redirected the request.
+    private int namedLeader = -1;
     private boolean isInDoubt;
-    private String obstacle = "no node leads it";
     /// It says more than the failure of another node does.
     private @Nullable String suspension;
     private Future<Boolean> isGone = CompletableFuture.completedFuture(false);
@@ -96,9 +102,12 @@ final class LeaderSearch {
             try {
                 int leader = asksFirst ? askForLeader() : node;
                 Response response = leader == node ? call(request, changes) : new Response(0, new NodeAnswer.NotLeader(leader));
-                silent.remove(node);
+                failures.remove(node);
                 switch (response.answer()) {
-                    case NodeAnswer.NotLeader(int other) -> hint = other;
+                    case NodeAnswer.NotLeader(int other) -> {
+                        hint = other;
+                        namedLeader = other;
+                    }
                     case NodeAnswer.Unsure _ -> isInDoubt = changes;
                     case NodeAnswer.Suspended(boolean isLogged, String reason) -> {
                         isInDoubt |= isLogged;
@@ -109,19 +118,14 @@ final class LeaderSearch {
                     }
                 }
             } catch (NodeUnavailableException | OutcomeUnknownException e) {
-                silent.add(node);
-                obstacle = String.valueOf(e.getMessage());
+                failures.put(node, e);
             } catch (CapacityException e) {
                 if (Backpressure.isTooLong(e) && !asksFirst) {
                     // Only the leader's refusal is final, since a follower may have a smaller heap.
                     asksFirst = true;
                     continue;
                 }
-                if (!Backpressure.isCauseOf(e) || deadline.isOver()) {
-                    throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
-                }
-                deadline.pacing().backOff(refusals++, PAUSE_MIN_NANOS, REFUSAL_PAUSE_MAX_NANOS);
-                continue;
+                throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
             } catch (RuntimeException e) {
                 throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
             }
@@ -157,9 +161,9 @@ final class LeaderSearch {
     }
 
     private int next(int hint) {
-        if (deadline.isOver() || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS && isOutage())) {
-            String detail = suspension != null ? suspension : "no leader with a majority responded (" + obstacle + ")";
-            throw isInDoubt ? inDoubt(detail, null) : deadline.unavailable(detail, null);
+        if (deadline.isOver() || isLockedOut()
+                || (!deadline.waits() && !isInDoubt && deadline.elapsedNanos() > IMPATIENT_NANOS && isOutage())) {
+            throw giveUp();
         }
         // A restore from a backup brings back members that the layout has dropped.
         List<Integer> holders = group == Place.CATALOGUE.group() && rounds > 0 ? peers.known() : peers.holders(group);
@@ -185,7 +189,52 @@ final class LeaderSearch {
     /// While most of its nodes respond, a group without a leader is about to get one: it is new, or amid an election or a hand-over.
     private boolean isOutage() {
         List<Integer> holders = peers.holders(group);
-        return suspension != null || 2 * holders.stream().filter(silent::contains).count() >= holders.size();
+        return suspension != null || 2 * holders.stream().filter(failures::containsKey).count() >= holders.size();
+    }
+
+    /// Nodes take up a new token one by one, so only the denial of all ends a search early.
+    private boolean isLockedOut() {
+        List<LeaseException> denials = failuresOfHolders(Rejections::isOfCredentials);
+        return !denials.isEmpty() && denials.size() == peers.holders(group).size();
+    }
+
+    private List<LeaseException> failuresOfHolders(Predicate<Throwable> kind) {
+        return peers.holders(group).stream().flatMap(holder -> Stream.ofNullable(failures.get(holder))).filter(kind).toList();
+    }
+
+    /// A refusal explains the failure if it is the leader's, or that of most nodes. A single follower's would hide an outage.
+    private Optional<LeaseException> refusal(Predicate<Throwable> kind) {
+        List<LeaseException> all = failuresOfHolders(kind);
+        return Optional.ofNullable(failures.get(namedLeader)).filter(kind)
+                .or(() -> all.stream().findFirst().filter(_ -> 2 * all.size() > peers.holders(group).size()))
+                .filter(NodeUnavailableException.class::isInstance);
+    }
+
+    private LeaseException giveUp() {
+        LeaseException denial = refusal(Rejections::isOfCredentials).orElse(null);
+        if (denial != null) {
+            return isInDoubt ? inDoubt("authentication has failed since: " + denial.getMessage(), denial) : deadline.lockedOut(denial);
+        }
+        LeaseException overload = refusal(Rejections::isOfCapacity).orElse(null);
+        String detail = overload != null ? "there was no room for it at " + overload.getMessage() : describeOutage();
+        if (isInDoubt) {
+            return inDoubt(detail, overload);
+        }
+        // A caller that waits out outages itself also has to wait out backpressure.
+        return overload != null && deadline.waits() ? deadline.overloaded(detail) : deadline.unavailable(detail, overload);
+    }
+
+    private String describeOutage() {
+        if (suspension != null) {
+            return suspension;
+        }
+        String causes = failures.values().stream().map(failure -> String.valueOf(failure.getMessage())).distinct().limit(CAUSES_MAX)
+                .collect(Collectors.joining("; "));
+        if (failures.keySet().containsAll(peers.holders(group))) {
+            return "the client reaches none of its nodes (" + causes + ")";
+        }
+        return failures.containsKey(namedLeader) ? "the client does not reach its leader, node " + namedLeader + " (" + causes + ")"
+                : "no leader with a majority responded (" + (causes.isEmpty() ? "no node leads it" : causes) + ")";
     }
 
     OutcomeUnknownException inDoubt(String detail, @Nullable Throwable cause) {

@@ -48,6 +48,7 @@ public final class Peers {
     private final Set<Integer> refreshing = ConcurrentHashMap.newKeySet();
     /// The former members that take part in the catalogue's group again.
     private final Set<Integer> restored = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, LeaseException> failures = new ConcurrentHashMap<>();
     private volatile long cluster;
 
     /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
@@ -301,11 +302,19 @@ public final class Peers {
 
     private Optional<Response> ask(int node, Request request, Duration timeout) {
         try {
-            return Optional.of(call(node, request.encode(), timeout, timeout,
-                    (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO)));
-        } catch (LeaseException _) {
+            Response response = call(node, request.encode(), timeout, timeout,
+                    (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO));
+            failures.remove(node);
+            return Optional.of(response);
+        } catch (LeaseException e) {
+            failures.put(node, e);
             return Optional.empty();
         }
+    }
+
+    /// Why the last [#describe] or [#support] of a node was empty, if it was.
+    public Optional<LeaseException> lastFailure(int node) {
+        return Optional.ofNullable(failures.get(node));
     }
 
     /// Asks a node which objects it can run. One of a release without objects has no types.

@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 
 /// Reaches the settings of a [configurable][Spec#isConfigurable] structure, which its group keeps. Thread-safe.
@@ -44,7 +45,10 @@ public record StoredSettings(ClusterClient client, Structure structure) {
             Preconditions.checkArgument(!(insists && answer instanceof NodeAnswer.Invalid),
                     "'%s' has other settings, which cannot change while a member is of 0.3.0; upgrade all members first", found.name());
             return answer instanceof NodeAnswer.Invalid ? found : specIn(answer, deadline);
-        } catch (AccessDeniedException _) {
+        } catch (AccessDeniedException e) {
+            if (!Rejections.isOfPolicy(e)) {
+                throw e;
+            }
             return found;
         }
     }

@@ -1,11 +1,11 @@
 package io.leasehold.structures.internal.client.handle;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.Rejections;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -107,7 +107,7 @@ final class Sweeps<E extends Engine<E>> {
             return new Sweep<>(origin, latest.get(), timeout, () -> engines == null).run(isUrgent);
         } catch (LeaseException | StaleAccess | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "the sweep of '" + name + "' failed; a later one does its work", e);
-            boolean isLasting = e instanceof AccessDeniedException || e instanceof NodeRestartedException;
+            boolean isLasting = Rejections.isOfPolicy(e) || e instanceof NodeRestartedException;
             notBeforeNanos = origin.pacing.clock().getAsLong() + (isLasting ? GIVE_UP_NANOS : RETRY_NANOS);
             return true;
         }

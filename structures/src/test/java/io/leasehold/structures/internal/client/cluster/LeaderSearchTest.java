@@ -3,7 +3,10 @@ package io.leasehold.structures.internal.client.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.ledger.Backpressure;
@@ -20,6 +23,7 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -42,6 +46,8 @@ final class LeaderSearchTest implements Pacing {
     private boolean isDestroyed;
     private List<Integer> down = List.of();
     private List<Integer> smallHeaps = List.of();
+    private Map<Integer, LeaseException> refusals = Map.of();
+    private boolean losesFirstResponse;
     private long electedNanos;
     private boolean waits = true;
 
@@ -63,6 +69,13 @@ final class LeaderSearchTest implements Pacing {
     private byte[] call(int node, byte[] request, Duration timeout) {
         if (Threads.isVital()) {
             throw NodeUnavailableException.of("a search for a newer layout must not move the clock", null);
+        }
+        if (losesFirstResponse) {
+            losesFirstResponse = false;
+            throw OutcomeUnknownException.of("the connection broke", null);
+        }
+        if (refusals.containsKey(node)) {
+            throw NodeUnavailableException.of("node " + node + ": " + refusals.get(node).getMessage(), refusals.get(node));
         }
         if (down.contains(node)) {
             throw NodeUnavailableException.of("the connection was refused", null);
@@ -175,5 +188,35 @@ final class LeaderSearchTest implements Pacing {
 
         assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
         assertThat(Duration.ofNanos(nowNanos)).isBetween(Duration.ofMillis(500), Duration.ofMillis(600));
+    }
+
+    @Test
+    void theBackpressureOfALeaderIsNoOutage_whateverAFollowerDoes() {
+        leader = 0;
+        down = List.of(2);
+        refusals = Map.of(0, CapacityException.of(Backpressure.describe(1)));
+        assertThatThrownBy(() -> write(1)).isInstanceOf(CapacityException.class).hasMessageContaining("left for calls")
+                .hasMessageNotContaining("no leader");
+        assertThat(Duration.ofNanos(nowNanos)).isGreaterThanOrEqualTo(TIMEOUT);
+    }
+
+    @Test
+    void aFollowerThatRefusesNeitherFailsAWriteNorHidesAnOutage() {
+        leader = 2;
+        refusals = Map.of(0, AccessDeniedException.of("the token is unknown", null));
+        assertThat(write(1)).isEqualTo(new NodeAnswer.Value(0));
+        down = List.of(1, 2);
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class)
+                .hasMessageContainingAll("reaches none", "token", "connection was refused");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDenialByAllNodesEndsAWriteAtOnce_andKeepsItsDoubt(boolean isInDoubt) {
+        losesFirstResponse = isInDoubt;
+        refusals = Maps.toMap(NODES, _ -> AccessDeniedException.of("the token is unknown", null));
+        assertThatThrownBy(() -> write(1)).isInstanceOf(isInDoubt ? OutcomeUnknownException.class : AccessDeniedException.class)
+                .hasMessageContaining("token").hasMessageNotContaining("no leader");
+        assertThat(Duration.ofNanos(nowNanos)).isLessThan(roundTrip);
     }
 }

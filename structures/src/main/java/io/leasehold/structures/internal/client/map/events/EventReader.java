@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.client.map.events;
 
-import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
@@ -9,6 +8,7 @@ import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Rejections;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -68,7 +68,7 @@ public final class EventReader {
                     source.get().awaitEvents(partition, positions.get(partition));
                 }
             } catch (LeaseException e) {
-                if (e instanceof NoSuchNameException || e instanceof NodeRestartedException || e instanceof AccessDeniedException) {
+                if (e instanceof NoSuchNameException || e instanceof NodeRestartedException || Rejections.isOfPolicy(e)) {
                     fail(e);
                 } else {
                     LOG.log(Level.DEBUG, "the listener of '" + name + "' will try again", e);

@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.client.map.load;
 
-import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
@@ -13,6 +12,7 @@ import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.System.Logger.Level;
@@ -101,12 +101,14 @@ final class CacheCalls<K, V> {
         try {
             Counts _ = store().onPartition(partition, DirectMap::counts);
             outages.remove(partition);
-        } catch (AccessDeniedException | IllegalArgumentException _) {
-            // That is no outage, and the callers have to learn of it.
-            outages.remove(partition);
-        } catch (LeaseException | IllegalStateException e) {
-            LOG.log(Level.DEBUG, "a partition of a cache is still unreachable", e);
-            pacing.pause(PROBE_PAUSE_NANOS);
+        } catch (LeaseException | IllegalStateException | IllegalArgumentException e) {
+            if (Rejections.isOfPolicy(e) || e instanceof IllegalArgumentException) {
+                // That is no outage, and the callers have to learn of it.
+                outages.remove(partition);
+            } else {
+                LOG.log(Level.DEBUG, "a partition of a cache is still unreachable", e);
+                pacing.pause(PROBE_PAUSE_NANOS);
+            }
         } finally {
             outage.probing.release();
         }
@@ -118,7 +120,7 @@ final class CacheCalls<K, V> {
 
     /// Takes the failure of an operation that is not strict, and throws it if it is a refusal by the policy.
     void noteFailure(int partition, LeaseException failure) {
-        if (failure instanceof AccessDeniedException) {
+        if (Rejections.isOfPolicy(failure)) {
             throw failure;
         }
         if (!(failure instanceof LeaseConflictException || failure instanceof CapacityException)) {

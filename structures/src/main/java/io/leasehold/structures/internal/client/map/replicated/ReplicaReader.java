@@ -43,6 +43,7 @@ public final class ReplicaReader {
     private static final int RENEWAL_PART = 3;
     /// A read whose leader has changed tries the new one, and then the log.
     private static final int ATTEMPTS = 2;
+    private static final int GRACE_PART = 20;
 
     private final ClusterClient client;
     private final Place place;
@@ -213,10 +214,11 @@ public final class ReplicaReader {
     /// @return `null` if the leader's copy cannot be opened
     private @Nullable View renew(RetryDeadline deadline) {
         try {
-            Uninterruptibles.getUninterruptibly(startRenewal(), deadline.remaining());
+            // The renewal gives up a moment later than its reader, and knows the cause.
+            Uninterruptibles.getUninterruptibly(startRenewal(), deadline.remaining().plusNanos(deadline.timeoutNanos() / GRACE_PART));
             return view;
         } catch (TimeoutException e) {
-            throw deadline.unavailable("no leader with a majority responded", e);
+            throw deadline.unavailable("the search for its leader has not ended", e);
         } catch (ExecutionException e) {
             Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
             throw new IllegalStateException(e);
