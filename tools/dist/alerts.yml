@@ -14,22 +14,58 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is not healthy."
-          description: "Its path /health gives the reason."
+          summary: "{{ $labels.instance }} is not ready."
+          description: "Its path /health gives the reason. Stop no other member meanwhile."
+      # A node refuses work when a usage reaches 1. These rules have no `for`, so that they fire before that.
       - alert: LeaseholdMemoryLow
-        expr: leasehold_node_memory_bytes{area="free"} / ignoring (area) leasehold_node_memory_total_bytes < 0.1
-        for: 5m
+        expr: leasehold_node_limit_usage_ratio{limit=~"memory|replica_memory|pool"} > 0.8
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has less than a tenth of its memory free."
-          description: "Remove data, or add a node and run `leasehold rebalance`."
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Remove data, raise --memory or --pools, or add a node and run `leasehold rebalance`."
+      - alert: LeaseholdJavaHeapLow
+        expr: leasehold_node_limit_usage_ratio{limit="java_heap"} > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Find the data with `leasehold info`, or raise -Xmx."
+      - alert: LeaseholdBackpressure
+        expr: leasehold_node_limit_usage_ratio{limit="call_buffers"} > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Send fewer long values at once, or raise -Xmx."
+      - alert: LeaseholdDiskLow
+        expr: leasehold_node_limit_usage_ratio{limit="disk"} > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Enlarge the volume. A member stops when it cannot write."
       - alert: LeaseholdSessionsLow
-        expr: leasehold_node_sessions / leasehold_node_sessions_max > 0.9
-        for: 5m
+        expr: leasehold_node_limit_usage_ratio{limit=~"sessions|descriptors|threads"} > 0.8
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} will soon refuse clients."
-          description: "Find them with `leasehold clients`, or raise --max-sessions."
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Find the clients with `leasehold clients`, or raise --max-sessions or the limit of the process."
+      - alert: LeaseholdTableFilling
+        expr: leasehold_node_limit_usage_ratio{limit=~"leases|locks|names|replicated_names|session_.*"} > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Look for a client that leaks them, with `leasehold clients` and `leasehold ls`."
+      - alert: LeaseholdQuotaLow
+        expr: leasehold_node_limit_usage_ratio{limit=~"quota_.*"} > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subject }} is at {{ $value | humanizePercentage }} of its {{ $labels.limit }} at {{ $labels.instance }}."
+          description: "Have the principal free something, or raise its quota in the policy."
+      - alert: LeaseholdLimitReached
+        expr: leasehold_node_limit_usage_ratio > 0.95
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
+          description: "Clients are being refused, or are about to be."
       - alert: LeaseholdReplicaLags
         expr: leasehold_replica_lag_entries > 1000
         for: 5m

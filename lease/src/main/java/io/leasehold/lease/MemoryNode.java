@@ -15,6 +15,8 @@ import io.leasehold.lease.internal.node.NodeRoster;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
+import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
@@ -31,6 +33,8 @@ import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -41,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A memory node: owns memory, grants leases on it, revokes them in time, and takes no part in reading and writing.
@@ -62,6 +67,7 @@ public final class MemoryNode implements AutoCloseable {
     private final EndpointAddress advertised;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final CountDownLatch closing = new CountDownLatch(1);
+    private volatile @Nullable ReplicaSignals replicas;
 
     private MemoryNode(NodeOptions options, NodeSettings settings, NodeFabric fabric, NodeControl control, FileWatch files) {
         this.files = files;
@@ -208,6 +214,31 @@ public final class MemoryNode implements AutoCloseable {
     @SuppressWarnings("exports") // Only Leasehold's own modules call it, to which the internal package is exported.
     public Ledger ledger() {
         return control.ledger();
+    }
+
+    /// How near the node is to each limit at which it refuses work. It fails as [#report] does.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports") // As for the ledger.
+    public List<LimitUsage> limits() {
+        return Stream.concat(await(control.limits(), "report").stream(), replicaSignals().stream().flatMap(own -> own.limits().stream()))
+                .toList();
+    }
+
+    /// Empty unless the node is durable.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports") // As for the ledger.
+    public Optional<ReplicaSignals> replicaSignals() {
+        return Optional.ofNullable(replicas);
+    }
+
+    /// For a [DurableNode], before its start returns.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports") // As for the ledger.
+    public void setReplicaSignals(ReplicaSignals signals) {
+        replicas = signals;
     }
 
     /// Where sessions connect to.

@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.settings.BoundMeters;
+import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -40,7 +41,10 @@ public final class NodeMetrics implements MeterBinder, AutoCloseable {
         memory(registry, "session", report -> report.memory().sessionBytes());
         memory(registry, "named", report -> report.memory().namedBytes());
         memory(registry, "heap", report -> report.memory().heapBytes());
-        memory(registry, "free", report -> report.memory().freeBytes());
+        memory(registry, "free", this::freeBytes);
+        if (node.replicaSignals().isPresent()) {
+            memory(registry, "reserved", report -> report.memory().freeBytes() - freeBytes(report));
+        }
         gauge(registry, "memory.total", "bytes", "memory of the node", report -> report.memory().totalBytes());
         gauge(registry, "memory.quarantined", "bytes", "freed within heaps, and not to be used again yet",
                 report -> report.memory().quarantinedBytes());
@@ -64,6 +68,11 @@ public final class NodeMetrics implements MeterBinder, AutoCloseable {
     @Override
     public void close() {
         meters.removeAll();
+    }
+
+    /// Replicas need as much again as they store, and refuse writes while that is still unallocated.
+    private long freeBytes(NodeReport report) {
+        return Math.clamp(node.replicaSignals().map(ReplicaSignals::unclaimedBytes).orElse(Long.MAX_VALUE), 0, report.memory().freeBytes());
     }
 
     private void memory(MeterRegistry registry, String area, ToDoubleFunction<NodeReport> number) {

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /// @param pooledBytes what pools take of it
 record Footprint(long memoryBytes, long pooledBytes) {
     /// Replicas may store this part of the node's memory. The rest is for quarantine and fragmentation, so that applying never lacks room.
-    private static final int STORED_PART = 2;
+    static final int STORED_PART = 2;
     private static final long MEBIBYTE = 1 << 20;
     private static final long SPARE_HEAP_BYTES = 128 * MEBIBYTE;
 

@@ -5,15 +5,22 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import io.leasehold.lease.Quota;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.state.LockTable;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Holds principals to their quotas of memory in replicated structures. Thread-safe.
@@ -25,10 +32,14 @@ final class ReplicaQuotas {
     private static final Duration FRESH = Duration.ofMillis(100);
     /// An empty replica has a root, a first subtable and a chunk.
     private static final long STRUCTURE_BYTES = 64 << 10;
+    private static final int WRITERS_MAX = 256;
 
     private final ReplicaAccessPolicy guard;
     private final Supplier<@Nullable Groups> groups;
     private final LoadingCache<String, AtomicLong> used;
+    /// The last principals with quotas that have written through this node. A policy does not list its principals.
+    private final Set<String> writers =
+            Collections.newSetFromMap(CacheBuilder.newBuilder().maximumSize(WRITERS_MAX).<String, Boolean>build().asMap());
 
     /// @param groups gives `null` until the node has joined its cluster
     ReplicaQuotas(ReplicaAccessPolicy guard, Supplier<@Nullable Groups> groups, LongSupplier clock) {
@@ -39,7 +50,37 @@ final class ReplicaQuotas {
             public long read() {
                 return clock.getAsLong();
             }
-        }).build(CacheLoader.from(principal -> new AtomicLong(count(principal))));
+        }).build(CacheLoader.from(principal -> {
+            writers.add(principal);
+            return new AtomicLong(count(principal));
+        }));
+    }
+
+    /// The usage of the quotas of recent writers, and of those who hold locks.
+    List<LimitUsage> limits(LockTable locks) {
+        List<LimitUsage> all = new ArrayList<>();
+        for (String principal : writers) {
+            long limit = quotaOf(principal).memoryBytes();
+            if (limit != Quota.UNLIMITED.memoryBytes()) {
+                all.add(new LimitUsage(Limit.QUOTA_REPLICA_MEMORY, principal, count(principal), limit));
+            }
+        }
+        locks.rows().collect(Collectors.groupingBy(LockTable.Row::principal, Collectors.counting())).forEach((principal, holds) -> {
+            int limit = quotaOf(principal).leases();
+            if (limit != Quota.UNLIMITED.leases()) {
+                all.add(new LimitUsage(Limit.QUOTA_LOCKS, principal, holds, limit));
+            }
+        });
+        return all;
+    }
+
+    /// A policy that fails for one principal must not take the node's metrics away.
+    private Quota quotaOf(String principal) {
+        try {
+            return Objects.requireNonNull(guard.quota(principal));
+        } catch (RuntimeException _) {
+            return Quota.UNLIMITED;
+        }
     }
 
     /// Whether to refuse an operation that may store more.

@@ -106,6 +106,7 @@ public final class ReplicationNode implements DurableNode {
     private final Relocation relocation;
     private final ObjectHost objects;
     private final ReplicaAccessPolicy guard;
+    private final ReplicaQuotas quotas;
     private final ReplicationProvider provider;
     private final MemoryNode node;
     /// What has been opened, the last first.
@@ -214,8 +215,8 @@ public final class ReplicationNode implements DurableNode {
         objects = ObjectHost.load(options.clock());
         guard = new ReplicaAccessPolicy(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
                 tls.authenticates());
-        provider = new ReplicationProvider(guard, new ReplicaQuotas(guard, () -> groups, options.clock()), objects, data, new Served(),
-                health, options.clock());
+        quotas = new ReplicaQuotas(guard, () -> groups, options.clock());
+        provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(provenance::close);
@@ -295,6 +296,7 @@ public final class ReplicationNode implements DurableNode {
                 activity, this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
+        node.setReplicaSignals(new MemberSignals(watchdog, footprint, memory, quotas, data.root(), () -> Optional.ofNullable(groups)));
         data.migrate(admission::requireNoOldMember);
         BooleanSupplier admit = admitting(admission, applier, witnesses);
         if (admit.getAsBoolean() && data.identity().hasJoined()) {

@@ -16,6 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.util.function.CheckedRunnable;
 
 /// The threads that watch a node for its [Health]. Each probe may hang, so it has a thread of its own, and the one that judges waits for
@@ -36,6 +37,7 @@ final class Watchdog implements AutoCloseable {
     private final PeerMonitor neighbours;
     private final Witnesses witnesses;
     private final Health health;
+    private final MemberReadiness readiness;
     private final Activity activity;
     private final Timeouts timeouts;
     private final LongSupplier clock;
@@ -54,6 +56,12 @@ final class Watchdog implements AutoCloseable {
         this.timeouts = timeouts;
         this.clock = clock;
         this.onFailure = onFailure;
+        readiness = new MemberReadiness(data.identity().node(), timeouts, clock);
+    }
+
+    /// Why the member is not ready: its troubles, and the replicas that are behind.
+    List<String> obstacles() {
+        return Stream.concat(health.report().troubles().stream(), readiness.obstacles().stream()).toList();
     }
 
     /// @param control asks the control thread, and returns whether that has responded
@@ -85,7 +93,8 @@ final class Watchdog implements AutoCloseable {
         boolean _ = health.isProbing() || activity.rest(IDLE_REST);
         health.judge(groups.get().map(Groups::vitals).orElse(List.of()), witnesses.trouble().or(neighbours::clockTrouble),
                 neighbours.cannotCallOut());
-        if (health.needsWatching()) {
+        groups.get().ifPresent(all -> readiness.judge(all.vitals(), all.catalogue().layout(), all.peers()::lastStatus));
+        if (health.needsWatching() || !readiness.obstacles().isEmpty()) {
             activity.note();
         }
     }

@@ -22,7 +22,7 @@ final class HealthTest {
     private final Health health = new Health(0, new Timeouts(Duration.ofMillis(500)), () -> nanos);
 
     private static ReplicaProgress vitals(long flushing, long flushed, long committed, long applied) {
-        return new ReplicaProgress(1, flushing, flushed, committed, applied, true, List.of());
+        return new ReplicaProgress(1, flushing, flushed, committed, applied, true, List.of(), 0, true, true);
     }
 
     private void pass(int rounds, LongFunction<ReplicaProgress> byRound) throws IOException {
@@ -79,6 +79,7 @@ final class HealthTest {
 
     @Test
     void aTermThatIsNeverStoredEndsTheNode() {
-        assertThatThrownBy(() -> pass(100, _ -> new ReplicaProgress(1, 0, 0, 0, 0, false, List.of()))).hasMessageContaining("raft-meta");
+        assertThatThrownBy(() -> pass(100, _ -> new ReplicaProgress(1, 0, 0, 0, 0, false, List.of(), 0, true, true)))
+                .hasMessageContaining("raft-meta");
     }
 }

@@ -65,6 +65,7 @@ final class NodeCommandTest {
             assertThat(get(node, "/metrics")).containsPattern("leasehold_node_java_heap_used_bytes\\S+purpose=\"bookkeeping\"\\S+ [1-9]")
                     .containsPattern("leasehold_node_java_heap_room_bytes\\S+ [1-9]");
             assertThat(get(node, "/metrics")).containsPattern("leasehold_node_calls_total\\S+ [1-9]");
+            checkMetrics(node, "leasehold_node_limit_usage_ratio", "jvm_memory_used_bytes");
             assertThat(get(node, "/other")).startsWith("HTTP/1.1 404");
             assertThat(request(node, "HEAD /", "localhost")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");
             assertThat(request(node, "POST /", "localhost")).startsWith("HTTP/1.1 405");
@@ -152,14 +153,6 @@ final class NodeCommandTest {
             for (Socket socket : sockets) {
                 socket.close();
             }
-        }
-    }
-
-    @Tag("long")
-    @Test
-    void promtoolAcceptsTheMetrics() throws Exception {
-        try (Shell.Node node = Shell.Node.start("--http", 0)) {
-            checkMetrics(node, "leasehold_", "jvm_memory_used_bytes");
         }
     }
 

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,11 +87,5 @@ final class StatusPageTest {
                     .isNotEmpty().allSatisfy(name -> assertThat(metrics).contains("\n" + name.group() + "{"));
             assertThat(get(sick, "/metrics")).contains("leasehold_node_healthy{node=\"2\"} 0");
         }
-    }
-
-    @Test
-    @Tag("long")
-    void promtoolAcceptsTheAlertRules() throws Exception {
-        assertThat(program(directory, "", "promtool", "check", "rules", ALERTS.toString())).contains("SUCCESS");
     }
 }

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /// Holds the parts of a replica that runs. Thread-safe.
@@ -73,12 +74,16 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
         return replica().contents() instanceof Structures structures ? structures.storedBytes() : 0;
     }
 
-    /// It takes no lock.
+    /// It takes no lock that a sync may hold.
     ReplicaProgress vitals() {
         RaftLog log = division.getRaftLog();
         DurabilityBarrier promises = replica().promises();
+        DivisionInfo role = division.getInfo();
+        TermIndex applied = replica().getLastAppliedTermIndex();
         return new ReplicaProgress(group, promises.flushingIndex(), log.getFlushIndex(), log.getLastCommittedIndex(),
-                division.getInfo().getLastAppliedIndex(), division.getInfo().getCurrentTerm() <= promises.storedTerm(), scrubber.damage());
+                role.getLastAppliedIndex(), role.getCurrentTerm() <= promises.storedTerm(), scrubber.damage(),
+                role.isAlive() ? Names.node(role.getLeaderId()) : -1, applied != null && applied.getTerm() == role.getCurrentTerm(),
+                division.getRaftConf().getPeer(division.getId()) != null);
     }
 
     /// Whether it needs attention even if no entry comes.

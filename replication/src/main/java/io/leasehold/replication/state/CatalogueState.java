@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// Holds the contents of group 0: members, groups, names and locks. Only the applier changes it, and other threads may use the public
 /// methods.
 public final class CatalogueState extends GroupContents {
-    private static final int NAMES_MAX = 1 << 16;
+    public static final int NAMES_MAX = 1 << 16;
     private static final int PARTITIONS_MAX = 64;
     /// What the place of a structure takes of the Java heap, with a name and its codecs.
     private static final long PLACE_BYTES = 768;

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /// The replicated locks that are held. No hold ends by the time of the log, which follows wall clocks; the leader logs each expiry. Only
 /// the applier changes the table, and other threads may use the public methods.
 public final class LockTable {
-    private static final int HOLDS_MAX = 1 << 16;
+    public static final int HOLDS_MAX = 1 << 16;
     private static final long HOLD_HEAP_BYTES = 384;
     /// The name of a hold that stands for all unreplicated ones when replication begins, and keeps each lock taken until they are over.
     private static final String UNREPLICATED = "";

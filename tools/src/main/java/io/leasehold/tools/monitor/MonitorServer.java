@@ -39,7 +39,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Serves `/metrics`, `/health` and the status page of one node. It changes nothing, and asks nobody who they are.
+/// Serves `/metrics`, `/health`, `/live` and the status page of one node. It changes nothing, and asks nobody who they are.
 public final class MonitorServer implements NodeMonitor {
     private static final String TEXT = "text/plain; charset=utf-8";
     /// The page has no script, and loads nothing.
@@ -53,6 +53,7 @@ public final class MonitorServer implements NodeMonitor {
     private final NodeView view;
     private final StructureMeters structures;
     private final MultiGauge heapUse;
+    private final MultiGauge limits;
     /// Keeps its value while the node does not respond.
     private final AtomicLong calls = new AtomicLong();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -90,6 +91,8 @@ public final class MonitorServer implements NodeMonitor {
         this.server = server;
         this.view = view;
         structures = new StructureMeters(registry, view.node().number());
+        limits = MultiGauge.builder("leasehold.node.limit.usage.ratio").description("how much of a limit is used; at 1 the node refuses")
+                .tag("node", String.valueOf(view.node().number())).register(registry);
         heapUse = MultiGauge.builder("leasehold.node.java.heap.used.bytes").description("what clients take of the Java heap")
                 .tag("node", String.valueOf(view.node().number())).register(registry);
     }
@@ -148,6 +151,9 @@ public final class MonitorServer implements NodeMonitor {
                         item -> Tags.of("purpose", item.purpose(), "principal", item.principal()),
                         Collectors.summingLong(HeapReport.Item::bytes)))
                 .entrySet().stream().<MultiGauge.Row<?>>map(sum -> MultiGauge.Row.of(sum.getKey(), sum.getValue())).toList(), true);
+        limits.register(view.limits().stream().<MultiGauge.Row<?>>map(
+                usage -> MultiGauge.Row.of(Tags.of("limit", usage.limit().label(), "subject", usage.subject()), usage.ratio())).toList(),
+                true);
         view.clients().items().forEach(clients -> calls.set(clients.calls()));
         return registry.scrape();
     }
@@ -173,12 +179,14 @@ public final class MonitorServer implements NodeMonitor {
         return switch (exchange.getRequestURI().getPath()) {
             case "/" -> new Response(200, "text/html; charset=utf-8", StatusPage.of(view));
             case "/metrics" -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", metrics());
-            case "/health" -> {
-                String trouble = view.trouble();
-                yield trouble.isEmpty() ? new Response(200, TEXT, "ok\n") : new Response(503, TEXT, trouble + "\n");
-            }
-            default -> new Response(404, TEXT, "there are only /, /health and /metrics\n");
+            case "/health" -> verdict(view.trouble());
+            case "/live" -> verdict(view.hang());
+            default -> new Response(404, TEXT, "there are only /, /health, /live and /metrics\n");
         };
+    }
+
+    private static Response verdict(String trouble) {
+        return trouble.isEmpty() ? new Response(200, TEXT, "ok\n") : new Response(503, TEXT, trouble + "\n");
     }
 
     /// Any web site can point its name at the loopback address, and then read from there through the operator's browser.

@@ -1,6 +1,7 @@
 package io.leasehold.tools.monitor;
 
 import com.google.common.base.Suppliers;
+import com.google.common.collect.Comparators;
 import com.google.common.collect.EvictingQueue;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
@@ -8,6 +9,8 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.rdma.Tls;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
@@ -17,11 +20,13 @@ import io.leasehold.tools.types.Sized;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -46,6 +51,7 @@ final class NodeView implements AutoCloseable {
     private static final Duration FRESH = Duration.ofSeconds(1);
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
     private static final int SAMPLES = 720;
+    private static final int SUBJECTS_MAX = 100;
 
     private final MemoryNode node;
     private final Tls tls;
@@ -210,24 +216,34 @@ final class NodeView implements AutoCloseable {
         return tls.expiry().map(expiry -> (double) Duration.between(clock.instant(), expiry).toMillis() / Duration.ofDays(1).toMillis());
     }
 
-    /// Why the node cannot serve; empty if it can.
+    /// The fullest first. Principals are countless, so each kind of limit shows only its fullest.
+    List<LimitUsage> limits() {
+        Comparator<LimitUsage> fullest = Comparator.comparingDouble(LimitUsage::ratio).reversed();
+        return Result.of(node::limits).items.stream()
+                .collect(Collectors.groupingBy(LimitUsage::limit, TreeMap::new, Comparators.least(SUBJECTS_MAX, fullest)))
+                .values().stream().flatMap(List::stream).sorted(fullest).toList();
+    }
+
+    /// Why the node needs a restart; empty if it does not. Other members, the disk and the certificate do not count, since a restart
+    /// would mend none of them.
+    String hang() {
+        try {
+            node.ping();
+            return "";
+        } catch (IllegalStateException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /// Why the node is not ready; empty if it is. It asks no other node.
     String trouble() {
         // The monitor's own session does not pass through TLS, and would not notice.
         Optional<Instant> expired = tls.expiry().filter(clock.instant()::isAfter);
         if (expired.isPresent()) {
             return "the node's certificate expired at " + expired.get();
         }
-        String failure = now().failure;
-        if (!failure.isEmpty() || !isDurable()) {
-            return failure;
-        }
-        List<String> troubles = health().map(Members.Health::troubles).orElse(List.of());
-        if (!troubles.isEmpty()) {
-            return String.join("; ", troubles);
-        }
-        List<Members.Replica> own = ownReplicas();
-        return own.isEmpty() ? "the node has not joined its cluster" : own.stream().filter(replica -> replica.leader() < 0)
-                .map(replica -> "group " + replica.group() + " has no leader").collect(Collectors.joining("; "));
+        List<String> obstacles = node.replicaSignals().map(ReplicaSignals::obstacles).orElse(List.of());
+        return obstacles.isEmpty() ? hang() : String.join("; ", obstacles);
     }
 
     @Override

@@ -8,6 +8,7 @@ import com.google.common.math.LongMath;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.Members.Member;
@@ -33,6 +34,8 @@ import java.util.stream.Stream;
 /// What the status page of a node says.
 final class StatusPage {
     private static final int HEAP_ITEMS_MAX = 24;
+    /// As in the alert rules.
+    private static final double NEAR_LIMIT = 0.8;
 
     private final Html html;
     private final Result<Member> members;
@@ -52,6 +55,7 @@ final class StatusPage {
                 + (now.isEmpty() ? "" : " · up " + Quantity.time(now.getFirst().report().uptimeNanos())) + " · refreshes every 10 s");
         page.health(view.trouble());
         if (!now.isEmpty()) {
+            page.limits(view.limits());
             page.plots(Stream.concat(view.history().stream(), now.stream()).toList());
         }
         if (view.isDurable()) {
@@ -73,6 +77,15 @@ final class StatusPage {
             html.paragraph("degraded", "This node is healthy, but its cluster is not." + others);
         } else {
             html.paragraph("healthy", "This node is healthy.");
+        }
+    }
+
+    private void limits(List<LimitUsage> all) {
+        String near = all.stream().filter(usage -> usage.ratio() > NEAR_LIMIT).map(usage -> usage.limit().label()
+                + (usage.subject().isEmpty() ? "" : " of " + usage.subject()) + " at " + Math.round(100 * usage.ratio()) + " %")
+                .collect(Collectors.joining(", "));
+        if (!near.isEmpty()) {
+            html.paragraph("degraded", "This node is near its limits: " + near + ".");
         }
     }
 

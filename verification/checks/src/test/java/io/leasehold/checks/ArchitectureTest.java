@@ -65,7 +65,7 @@ final class ArchitectureTest {
 
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
-            "lease", List.of("time", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
+            "lease", List.of("time", "signals", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
                     "node.fabric", "node.grant", "node.call", "node", "client.control", "client.data", "client.call",
                     "client.session"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue", "format.work",

@@ -1,8 +1,11 @@
 package io.leasehold.lease.internal.ledger;
 
 import io.leasehold.lease.internal.ledger.Purpose.Kind;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.shared.Threads;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
@@ -92,6 +95,14 @@ public final class Budget {
     /// Whether even a short call has to wait, because what came without asking has overdrawn the room by half.
     public boolean isFlooded() {
         return transientRoom() < -heapBytes / TRANSIENT_PART / 2;
+    }
+
+    /// A principal gets no more for its calls than it leaves, so backpressure begins at half of their room.
+    public List<LimitUsage> limits() {
+        long storedBytes = bytes(Kind.STORED);
+        long transientBytes = bytes(Kind.TRANSIENT);
+        return List.of(new LimitUsage(Limit.JAVA_HEAP, storedBytes, storedBytes + storedRoom()),
+                new LimitUsage(Limit.CALL_BUFFERS, transientBytes, (transientBytes + transientRoom()) / 2));
     }
 
     /// The most that all sessions may take.

@@ -60,6 +60,10 @@ public final class Payer {
         return (isLone ? bytes - ownBytes : ownBytes + 2 * bytes) <= budget().transientRoom();
     }
 
+    public long storedBytes() {
+        return bytes(Kind.STORED);
+    }
+
     /// What it has in calls and snapshots.
     public long bufferedBytes() {
         return bytes(Kind.TRANSIENT);

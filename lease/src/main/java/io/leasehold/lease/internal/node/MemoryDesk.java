@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
 /// Serves the requests about memory: who may use what, and what is named how. For the control thread.
 public final class MemoryDesk implements EngineAuthoriser.Heaps {
     /// Most names of named memory and of heaps, each.
-    private static final int NAMES_MAX = 1 << 16;
+    static final int NAMES_MAX = 1 << 16;
     /// Ranges that leave quarantine, and bytes that are zeroed, between two looks at the network.
     private static final int RECLAIM_STEP = 256;
     private static final long SCRUB_STEP_BYTES = 256 << 10;
@@ -317,6 +317,11 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
 
     private static RefusedException noSuchName(String what, String name) {
         return new RefusedException(Reason.NO_SUCH_NAME, "there is no " + what + " '" + name + "'");
+    }
+
+    /// Heaps and named memory may each have [#NAMES_MAX].
+    int mostNames() {
+        return Math.max(named.size(), heapsByName.size());
     }
 
     static void checkBookkeeping(Account account) throws RefusedException {

@@ -22,6 +22,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.settings.Headroom;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.rdma.ConnectionRequest;
 import io.leasehold.rdma.internal.shared.ProcessLimits;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The parts of a node, put together, and what its control thread does in a turn: takes messages, notices what is due, carries
@@ -60,6 +62,8 @@ public final class NodeControl implements ControlLoop.Turns {
     private final EngineAuthoriser authoriser;
     private final SessionTable sessions;
     private final NodeReports reports;
+    private final NodeLimits limits;
+    private final Headroom headroom = new Headroom(ProcessLimits.OWN);
     private final RequestDesk requests;
     private final ConnectionDesk connections;
     private final ControlLoop loop;
@@ -95,8 +99,8 @@ public final class NodeControl implements ControlLoop.Turns {
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
                 new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), wallClock, loop::run);
-        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, new Headroom(ProcessLimits.OWN), timerQueue,
-                clock, closer);
+        connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, headroom, timerQueue, clock, closer);
+        limits = new NodeLimits(options, sessions, calls.delegations(), memory, ledger.budget());
     }
 
     private void evict(Allocation space) {
@@ -218,6 +222,12 @@ public final class NodeControl implements ControlLoop.Turns {
                     space.bytesOf(AccessPolicy.Kind.HEAP), memory.quarantinedBytes(), space.freeBytes(),
                     fabric.device().resources());
         });
+    }
+
+    /// The caller's thread counts the descriptors, which may take long.
+    public CompletableFuture<List<LimitUsage>> limits() {
+        List<LimitUsage> ofProcess = headroom.limits();
+        return loop.ask(() -> Stream.concat(ofProcess.stream(), limits.measure(reports.report()).stream()).toList());
     }
 
     /// What the node tells clients as well.

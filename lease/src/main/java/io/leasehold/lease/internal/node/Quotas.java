@@ -8,6 +8,7 @@ import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -36,6 +37,10 @@ final class Quotas {
             LOG.log(System.Logger.Level.WARNING, "the access policy failed; the session is refused", e);
             throw new RefusedException(Reason.NOT_PERMITTED, "the node's policy has no quota for '" + principal + "'");
         }
+    }
+
+    List<Account> accounts() {
+        return List.copyOf(accounts.values());
     }
 
     /// Asks the policy again for the quota of each account.

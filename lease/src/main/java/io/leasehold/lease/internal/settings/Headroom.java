@@ -1,5 +1,7 @@
 package io.leasehold.lease.internal.settings;
 
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.shared.ProcessLimits.Room;
 import java.util.List;
@@ -45,6 +47,15 @@ public final class Headroom {
         Room threads = limits.threads();
         return threads.spare() >= kept.applyAsLong(threads) ? null : "the node takes no more clients, since it is near its limit of "
                 + threads.limit() + " threads; raise that by ulimit -u, TasksMax or the container's limit of processes";
+    }
+
+    /// How near the node is to refusing sessions.
+    public List<LimitUsage> limits() {
+        return List.of(usage(Limit.DESCRIPTORS, limits.descriptors()), usage(Limit.THREADS, limits.threads()));
+    }
+
+    private static LimitUsage usage(Limit limit, Room room) {
+        return new LimitUsage(limit, room.limit() - room.spare(), room.limit() - keptFromSessions(room));
     }
 
     /// A sentence for each limit that does not allow so many sessions.

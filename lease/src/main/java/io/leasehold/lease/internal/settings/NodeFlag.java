@@ -43,7 +43,7 @@ public enum NodeFlag {
     TLS_CA("FILE", "admit clients and members that have a certificate from one of these authorities"),
     TOKENS("FILE", "admit clients that have a token; each line has a principal and its token"),
     POLICY("FILE", "rights and quotas of the principals (all may do everything)"),
-    HTTP("[HOST:]PORT", "serve /metrics, /health and a status page, on 127.0.0.1 unless HOST is given"),
+    HTTP("[HOST:]PORT", "serve /metrics, /health, /live and a status page, on 127.0.0.1 unless HOST is given"),
     UNTIL_STDIN_CLOSES("", "end when the standard input does");
 
     private static final int COLUMN = 30;

@@ -6,6 +6,10 @@ import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// What is charged to one principal. Server threads count its leases, engines read its quota, and only the control thread uses the rest.
@@ -69,7 +73,30 @@ public final class Account {
     /// Whether it has no larger a share of the node's names than its quota is of the node's memory. Small allocations would otherwise take
     /// all names.
     public boolean mayAddName(long nodeBytes, int nodeNames) {
-        return names < Math.max(NAMES_MIN, (double) quota.memoryBytes() / nodeBytes * nodeNames);
+        return names < namesMax(nodeBytes, nodeNames);
+    }
+
+    private long namesMax(long nodeBytes, int nodeNames) {
+        return Math.max(NAMES_MIN, (long) Math.ceil((double) quota.memoryBytes() / nodeBytes * nodeNames));
+    }
+
+    /// The usage of each quota that it has.
+    ///
+    /// @param cachedBytes what its caches would give up
+    public List<LimitUsage> limits(int sessionCount, long cachedBytes, long nodeBytes, int nodeNames) {
+        List<LimitUsage> all = new ArrayList<>();
+        if (quota.memoryBytes() != Quota.UNLIMITED.memoryBytes()) {
+            all.add(new LimitUsage(Limit.QUOTA_MEMORY, principal, usedBytes - cachedBytes, quota.memoryBytes()));
+            all.add(new LimitUsage(Limit.QUOTA_JAVA_HEAP, principal, payer.storedBytes(), quota.memoryBytes()));
+            all.add(new LimitUsage(Limit.QUOTA_NAMES, principal, names, namesMax(nodeBytes, nodeNames)));
+        }
+        if (quota.sessions() != Quota.UNLIMITED.sessions()) {
+            all.add(new LimitUsage(Limit.QUOTA_SESSIONS, principal, sessionCount, quota.sessions()));
+        }
+        if (quota.leases() != Quota.UNLIMITED.leases()) {
+            all.add(new LimitUsage(Limit.QUOTA_LEASES, principal, leases.get(), quota.leases()));
+        }
+        return all;
     }
 
     /// Whether its quota has room for so many more leases.

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -189,6 +190,11 @@ public final class CacheMemory {
 
     private boolean isNeeded() {
         return neededBytes > memory.longestFreeBytes() && clock.getAsLong() - neededNanos < NEED_NANOS;
+    }
+
+    /// What the caches of each account would give up for other data.
+    public Map<Account, Long> evictableBytes() {
+        return caches.values().stream().collect(Collectors.groupingBy(Cache::account, Collectors.summingLong(Cache::bytes)));
     }
 
     /// Whether a chunk is on its way back to the node.

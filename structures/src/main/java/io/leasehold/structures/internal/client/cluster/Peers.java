@@ -44,11 +44,13 @@ public final class Peers {
     private final Seeds seeds;
     private final Links links;
     private final Shortcut shortcut;
+    private final LongSupplier clock;
     private final AtomicReference<Layout> layout = new AtomicReference<>(Layout.UNFOUNDED);
     private final Set<Integer> refreshing = ConcurrentHashMap.newKeySet();
     /// The former members that take part in the catalogue's group again.
     private final Set<Integer> restored = ConcurrentHashMap.newKeySet();
     private final Map<Integer, LeaseException> failures = new ConcurrentHashMap<>();
+    private final Map<Integer, DatedStatus> statuses = new ConcurrentHashMap<>();
     private volatile long cluster;
 
     /// The nodes that are known without the catalogue. Their addresses come first, because a client may reach a node by another address
@@ -75,6 +77,10 @@ public final class Peers {
     public record Report(NodeAnswer.Status status, long wallMicros) {
     }
 
+    /// A status that is no older than `askedNanos`.
+    public record DatedStatus(NodeAnswer.Status status, long askedNanos) {
+    }
+
     /// A way to call nodes without a session, which members have.
     public interface Shortcut {
 
@@ -99,6 +105,7 @@ public final class Peers {
     public Peers(Seeds seeds, Shortcut shortcut, LongSupplier clock) {
         this.seeds = seeds;
         this.shortcut = shortcut;
+        this.clock = clock;
         links = new Links(this::routes, clock);
     }
 
@@ -292,9 +299,11 @@ public final class Peers {
 
     /// As [#describe].
     public Optional<Report> describeWithClock(int node, Duration timeout) {
+        long askedNanos = clock.getAsLong();
         if (ask(node, new Request(0, 0, new Request.Describe()), timeout).orElse(null)
                 instanceof Response(long wallMicros, NodeAnswer.Status status, _)) {
             learn(status.layout());
+            statuses.put(node, new DatedStatus(status, askedNanos));
             return Optional.of(new Report(status, wallMicros));
         }
         return Optional.empty();
@@ -310,6 +319,11 @@ public final class Peers {
             failures.put(node, e);
             return Optional.empty();
         }
+    }
+
+    /// The last response of a node to [#describe], if it is of this cluster.
+    public Optional<DatedStatus> lastStatus(int node) {
+        return Optional.ofNullable(statuses.get(node)).filter(last -> last.status.cluster() == cluster);
     }
 
     /// Why the last [#describe] or [#support] of a node was empty, if it was.

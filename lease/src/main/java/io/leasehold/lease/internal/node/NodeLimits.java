@@ -1,0 +1,45 @@
+package io.leasehold.lease.internal.node;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeReport;
+import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.node.call.Delegations;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.memory.Account;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.settings.NodeSize;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToIntFunction;
+
+/// Measures the limits that the control thread enforces. Only that thread uses it.
+record NodeLimits(NodeOptions options, SessionTable sessions, Delegations delegations, MemoryDesk desk, Budget budget) {
+    List<LimitUsage> measure(NodeReport report) {
+        NodeMemory memory = desk.memory();
+        Map<Account, Long> cached = desk.caches().evictableBytes();
+        long returningBytes = report.memory().quarantinedBytes() + cached.values().stream().mapToLong(Long::longValue).sum();
+        List<LimitUsage> all = new ArrayList<>(budget.limits());
+        all.add(new LimitUsage(Limit.MEMORY, memory.bytes() - memory.freeBytes() - returningBytes, memory.bytes()));
+        memory.pools().values().forEach(pool -> all.add(pool.usage()));
+        all.add(new LimitUsage(Limit.NAMES, desk.mostNames(), MemoryDesk.NAMES_MAX));
+        all.add(new LimitUsage(Limit.SESSIONS, sessions.clientCount(), Math.min(options.maxSessions(), NodeSize.sessionsFitting(budget))));
+        all.add(new LimitUsage(Limit.LEASES, report.inUse().leases(), options.maxLeases()));
+        all.add(new LimitUsage(Limit.SESSION_LEASES, most(session -> session.row.inUse()), options.maxLeasesPerSession()));
+        all.add(new LimitUsage(Limit.SESSION_ALLOCATIONS, most(session -> session.memory.size()), NodeSession.ALLOCATIONS_MAX));
+        Multiset<Account> clients = HashMultiset.create();
+        sessions.all().stream().filter(session -> !delegations.isDelegate(session)).forEach(session -> clients.add(session.account));
+        for (Account account : sessions.quotas().accounts()) {
+            all.addAll(account.limits(clients.count(account), cached.getOrDefault(account, 0L), memory.bytes(), MemoryDesk.NAMES_MAX));
+        }
+        return all;
+    }
+
+    private int most(ToIntFunction<NodeSession> count) {
+        return sessions.all().stream().mapToInt(count).max().orElse(0);
+    }
+}

@@ -1,0 +1,15 @@
+package io.leasehold.lease.internal.signals;
+
+import java.util.Locale;
+
+/// The limits at which a node refuses work. The manual explains each, and the alert rules select them by their labels.
+public enum Limit {
+    MEMORY, REPLICA_MEMORY, POOL, JAVA_HEAP, CALL_BUFFERS, DISK,
+    SESSIONS, DESCRIPTORS, THREADS,
+    LEASES, SESSION_LEASES, SESSION_ALLOCATIONS, NAMES, REPLICATED_NAMES, LOCKS,
+    QUOTA_MEMORY, QUOTA_REPLICA_MEMORY, QUOTA_JAVA_HEAP, QUOTA_SESSIONS, QUOTA_LEASES, QUOTA_LOCKS, QUOTA_NAMES;
+
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

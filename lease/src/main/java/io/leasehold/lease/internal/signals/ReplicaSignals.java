@@ -1,0 +1,14 @@
+package io.leasehold.lease.internal.signals;
+
+import java.util.List;
+
+/// What the replicas of a durable node add to its signals. No method waits for another node. Thread-safe.
+public interface ReplicaSignals {
+    /// A sentence for each reason why the member cannot stand in for another; none if it is ready. It does not block.
+    List<String> obstacles();
+
+    /// How much more of the node's memory the replicas may claim, including what they need beside their data.
+    long unclaimedBytes();
+
+    List<LimitUsage> limits();
+}

@@ -1,0 +1,61 @@
+package io.leasehold.replication;
+
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.lease.internal.signals.ReplicaSignals;
+import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.replication.state.LockTable;
+import io.leasehold.replication.state.Tables;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Gathers what a member tells its probes and its metrics. Thread-safe.
+///
+/// @param groups gives nothing until the node has joined its cluster
+record MemberSignals(Watchdog watchdog, Footprint footprint, Tables tables, ReplicaQuotas quotas, Path directory,
+        Supplier<Optional<Groups>> groups) implements ReplicaSignals {
+    private static final System.Logger LOG = System.getLogger(MemberSignals.class.getName());
+
+    @Override
+    public List<String> obstacles() {
+        return watchdog.obstacles();
+    }
+
+    @Override
+    public long unclaimedBytes() {
+        return (footprint.limitBytes() - tables.storedBytes()) * Footprint.STORED_PART;
+    }
+
+    @Override
+    public List<LimitUsage> limits() {
+        List<LimitUsage> all = new ArrayList<>();
+        all.add(new LimitUsage(Limit.REPLICA_MEMORY, tables.storedBytes(), footprint.limitBytes()));
+        disk().ifPresent(all::add);
+        groups.get().map(Groups::catalogue).ifPresent(catalogue -> {
+            all.add(new LimitUsage(Limit.REPLICATED_NAMES, catalogue.after("").count(), CatalogueState.NAMES_MAX));
+            all.add(new LimitUsage(Limit.LOCKS, catalogue.locks().rows().count(), LockTable.HOLDS_MAX));
+            all.addAll(quotas.limits(catalogue.locks()));
+        });
+        return all;
+    }
+
+    /// The next snapshots count as written, since they take their room all at once.
+    private Optional<LimitUsage> disk() {
+        try {
+            FileStore store = Files.getFileStore(directory);
+            long usedBytes = store.getTotalSpace() - store.getUnallocatedSpace();
+            return Optional.of(new LimitUsage(Limit.DISK, usedBytes + tables.storedBytes(), usedBytes + store.getUsableSpace()));
+        } catch (IOException e) {
+            LOG.log(Level.DEBUG, "the file system does not tell its size", e);
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.leasehold.tools.monitor;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.NodeMonitor;
+import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.PolicyFile;
+import io.leasehold.lease.RemoteAddress;
+import io.leasehold.lease.Session;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What the probes and the metrics of embedded nodes say, against what their clients meet.
+@Timeout(120)
+final class SignalsTest {
+    private static final double WARNING = 0.8;
+
+    @TempDir
+    Path root;
+
+    private static NodeMonitor monitor(TestNode node) {
+        return new MonitorServer.Starter().start(node.embedded(), node.options(), NodeSettings.DEFAULTS,
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    }
+
+    private static String get(NodeMonitor monitor, String path) {
+        try (Socket socket = new Socket(monitor.address().getAddress(), monitor.address().getPort())) {
+            socket.getOutputStream().write(("GET " + path + " HTTP/1.0\r\n\r\n").getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void awaitReady(NodeMonitor monitor) {
+        Await.until(TestCluster.LONG, "it is ready", () -> get(monitor, "/health").startsWith("HTTP/1.1 200"));
+    }
+
+    /// The greatest value of the series with a label.
+    private static double metric(NodeMonitor monitor, String label, String value) {
+        return get(monitor, "/metrics").lines().filter(line -> line.contains(label + "=\"" + value + '"'))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ')))).max().orElse(0);
+    }
+
+    /// Repeats `step` until the node refuses it. The gauge must have crossed the alerts' threshold while a step still succeeded.
+    private static void assertWarnsFirst(NodeMonitor monitor, String limit, IntConsumer step) {
+        List<Double> beforeSuccess = new ArrayList<>();
+        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(i -> {
+            double usage = metric(monitor, "limit", limit);
+            step.accept(i);
+            beforeSuccess.add(usage);
+        })).as(limit).isInstanceOf(CapacityException.class);
+        assertThat(beforeSuccess.getFirst()).as(limit).isLessThan(WARNING);
+        assertThat(beforeSuccess.getLast()).as(limit).isGreaterThan(WARNING);
+    }
+
+    @Test
+    void aMemberIsReadyOnlyWithAllThatItHasMissed_andLivesWithoutAMajority() throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 3); Relay slow = new Relay(cluster.node(2).port(), Duration.ofMillis(150))) {
+            List<String> members = List.of(cluster.node(0).address(), cluster.node(1).address(), slow.address());
+            TestCluster.inParallel(cluster.nodes(), node -> node.start(members));
+            cluster.awaitFormed();
+            Leasehold client = cluster.client(0, 1);
+            var map = client.map("orders", Codec.INT, Codec.BYTES).timeout(TestCluster.LONG).replicasOn(0, 1, 2).open();
+            cluster.stop(2);
+            IntStream.range(0, 80).forEach(key -> map.put(key, new byte[256 << 10]));
+            cluster.node(2).start(members);
+            try (NodeMonitor late = monitor(cluster.node(2)); NodeMonitor first = monitor(cluster.node(0))) {
+                awaitReady(late);
+                assertThat(cluster.node(2).embedded().report().memory().heapBytes()).isGreaterThan(20 << 20);
+
+                slow.hold();
+                Await.until(TestCluster.LONG, "it misses its leader", () -> get(late, "/health").contains("has no leader"));
+                awaitReady(first);
+                assertThat(get(late, "/live")).startsWith("HTTP/1.1 200");
+                slow.cut();
+                cluster.stop(1, 2);
+                Await.until(TestCluster.LONG, "it misses its majority", () -> get(first, "/health").contains("has no leader"));
+                assertThat(get(first, "/live")).startsWith("HTTP/1.1 200");
+                cluster.stop(0);
+                assertThat(get(first, "/live")).startsWith("HTTP/1.1 503");
+            }
+        }
+    }
+
+    @Test
+    void aDurableNodeWarnsBeforeItRefuses_andStaysReadyWhenFull() throws IOException {
+        try (TestCluster cluster = withQuotas(TestCluster.durable(root, 1)); NodeMonitor monitor = monitor(cluster.node(0))) {
+            awaitReady(monitor);
+            Leasehold shop = cluster.client(cluster.list(), builder -> builder.principal("shop"));
+            var own = shop.map("own", Codec.INT, Codec.BYTES).replicas(1).open();
+            assertWarnsFirst(monitor, "quota_replica_memory", key -> own.put(key, new byte[50_000]));
+            assertWarnsFirst(monitor, "quota_locks", i -> assertThat(shop.lock("lock" + i).tryLock()).isTrue());
+            var map = cluster.connect().map("orders", Codec.INT, Codec.BYTES).replicas(1).open();
+            assertWarnsFirst(monitor, "replica_memory", key -> map.put(key, new byte[200_000]));
+
+            assertThat(metric(monitor, "area", "free")).isLessThan(0.1 * (16 << 20));
+            assertThat(metric(monitor, "area", "reserved")).isGreaterThan(0.25 * (16 << 20));
+            assertThat(List.of("disk", "locks", "replicated_names", "java_heap"))
+                    .allSatisfy(limit -> assertThat(metric(monitor, "limit", limit)).as(limit).isStrictlyBetween(0.0, 1.0));
+            awaitReady(monitor);
+            assertThat(get(monitor, "/")).contains("near its limits", "quota_locks of shop");
+        }
+    }
+
+    private TestCluster withQuotas(TestCluster cluster) throws IOException {
+        PolicyFile policy = PolicyFile.read(
+                Files.writeString(root.resolve("policy"), "* admin *\nshop quota memory=1m sessions=8 leases=12\n"));
+        return cluster.memory(16 << 20).options(usual -> usual.withPolicy(policy)).startAll();
+    }
+
+    @Test
+    void aVolatileNodeWarnsBeforeItRefuses_butNotOfCachesThatMakeWay() throws IOException {
+        try (TestCluster cluster = withQuotas(TestCluster.inMemory(1)); NodeMonitor monitor = monitor(cluster.node(0))) {
+            Session shop = cluster.session("shop");
+            RemoteAddress word = shop.allocate(64);
+            assertWarnsFirst(monitor, "quota_leases", _ -> shop.acquireRead(word, 64, TestCluster.LONG));
+            assertWarnsFirst(monitor, "quota_memory", _ -> shop.allocate(64 << 10));
+            assertWarnsFirst(monitor, "quota_sessions", _ -> cluster.session("shop"));
+
+            Leasehold client = cluster.connect();
+            var cache = client.cache("pages", Codec.INT, Codec.BYTES).open();
+            IntStream.range(0, 2000).forEach(key -> cache.put(key, new byte[10_000]));
+            assertThat(metric(monitor, "limit", "memory")).isLessThan(WARNING);
+            client.destroy("pages");
+            Session other = cluster.session("other");
+            assertWarnsFirst(monitor, "memory", _ -> other.allocate(512 << 10));
+        }
+    }
+}
