@@ -63,7 +63,8 @@ final class PeerRooms {
         long memoryLead = 0;
         long heapLead = 0;
         for (int node : nodes) {
-            if (byNode.get(node) instanceof Lead lead) {
+            Lead lead = byNode.get(node);
+            if (lead != null) {
                 memoryLead = Math.min(memoryLead, lead.memoryBytes);
                 heapLead = Math.min(heapLead, lead.heapBytes);
             }

@@ -22,7 +22,8 @@ final class DiskUseTest {
 
     /// Unlike a walk, it gets over files that vanish meanwhile.
     private static long bytesIn(File file) {
-        return file.listFiles() instanceof File[] files ? Stream.of(files).mapToLong(DiskUseTest::bytesIn).sum() : file.length();
+        File[] files = file.listFiles();
+        return files != null ? Stream.of(files).mapToLong(DiskUseTest::bytesIn).sum() : file.length();
     }
 
     @ParameterizedTest

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A cluster is restored from a backup that was taken after its clocks had been ahead.
 @Timeout(180)
+@SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
 final class RestoredTokensTest {
     @TempDir
     Path root;

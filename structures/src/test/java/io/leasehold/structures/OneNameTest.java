@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Programs with one address and with a list, on volatile nodes that no command has told of each other.
 @Timeout(120)
+@SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
 final class OneNameTest {
     @AutoClose
     private final TestCluster cluster = TestCluster.inMemory(3);

@@ -181,7 +181,7 @@ public final class Relocation {
         return hasPeers && !provenance.isOfMember();
     }
 
-    /// @throws UncheckedIOException if another process runs as this member at an address
+    /// Throws [UncheckedIOException] if another process runs as this member at an address.
     public void requireNoOriginalAt(String address, Function<String, Occupant> occupants) {
         if (occupants.apply(address) == Occupant.ORIGINAL) {
             throw refusal("it is a copy of the directory of node " + self + ", which still runs at " + address);

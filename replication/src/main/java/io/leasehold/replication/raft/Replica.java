@@ -330,7 +330,8 @@ public final class Replica extends BaseStateMachine {
     ///
     /// @param purge deletes the log up to an index
     void snapshotIfDue(LongConsumer purge) {
-        if (machine instanceof GroupStateMachine seen && snapshots().isDue(seen) && lock.tryLock()) {
+        GroupStateMachine seen = machine;
+        if (seen != null && snapshots().isDue(seen) && lock.tryLock()) {
             try {
                 GroupStateMachine now = machine;
                 if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue(now))) {

@@ -111,7 +111,8 @@ final class ReleasedFilesTest {
         Path stopped = directory.resolve("stopped");
         unpack(Recorder.directoryOf(release), stopped);
         Progress progress = new Progress(_ -> { }, () -> 0);
-        Path file = new Dumper(new DirectorySource(List.of(stopped), List.of(), progress), progress).write(directory.resolve("dump"));
+        Path file = new Dumper(new DirectorySource(List.of(stopped), List.of(), InstantSource.system(), progress), progress)
+                .write(directory.resolve("dump"));
         assertThat(progress.gaps()).isEmpty();
         assertThat(stopped.resolve("identity")).content().startsWith(format);
         try (Leasehold client = startNode()) {
