@@ -7,15 +7,18 @@ import io.leasehold.lease.Session;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Watches the Raft groups of a durable cluster through a client.
@@ -48,6 +51,13 @@ public final class Replicas {
     /// Waits until there is such a node.
     public static int leader(Leasehold client, int group) {
         return leader(await(client::members, _ -> false, "group " + group + " has a leader", list -> leader(list, group) >= 0), group);
+    }
+
+    /// Waits until a member responds, and returns the index up to which it has applied the log of each of its groups.
+    public static Map<Integer, Long> applied(Leasehold client, int node) {
+        return poll(() -> raw(client.session()).peers().describeAll(List.of(node)).getOrDefault(node, Optional.empty()), _ -> true,
+                "node " + node + " responds", Optional::isPresent).orElseThrow().replicas().stream()
+                .collect(Collectors.toMap(NodeAnswer.Progress::group, NodeAnswer.Progress::applied));
     }
 
     /// Waits until exactly these nodes are the voters of a group, and have applied the same entries.

@@ -67,6 +67,7 @@ public final class TestCluster implements Closeable {
     @Nullable Record timeouts;
     @Nullable Path logs;
     @Nullable Path diskLibrary;
+    boolean isMonitored;
 
     private final @Nullable Path root;
     private final Map<Integer, TestNode> nodes = new ConcurrentSkipListMap<>();
@@ -138,6 +139,12 @@ public final class TestCluster implements Closeable {
     /// Runs each node in the JVM for its number, whose program takes the flags of [NodeMain] and prints the same first line.
     public TestCluster inProcesses(IntFunction<Jvm> jvmOfNode) {
         jvms = jvmOfNode;
+        return this;
+    }
+
+    /// Gives each node a [TestNode#monitor], which needs `leasehold-tools` on the class path.
+    public TestCluster monitored() {
+        isMonitored = true;
         return this;
     }
 

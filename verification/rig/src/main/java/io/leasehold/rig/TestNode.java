@@ -1,10 +1,12 @@
 package io.leasehold.rig;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Suppliers;
 import com.google.common.base.Verify;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeMain;
+import io.leasehold.lease.NodeMonitor;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.rdma.EndpointAddress;
@@ -14,6 +16,8 @@ import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -21,8 +25,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,6 +46,7 @@ public final class TestNode {
     private final int number;
     /// It stays 0 until it is needed, since a property starts more nodes than [Ports] can reserve.
     private final AtomicInteger port = new AtomicInteger();
+    private final Supplier<Integer> httpPort = Suppliers.memoize(Ports::unused);
     private volatile String classPath = Jvm.CLASS_PATH;
     private volatile InstantSource wallClock = InstantSource.system();
     private volatile @Nullable Relay relay;
@@ -49,6 +56,7 @@ public final class TestNode {
     private volatile @Nullable EndpointAddress endpoint;
     private volatile @Nullable MemoryNode embedded;
     private volatile @Nullable DurableNode durable;
+    private volatile @Nullable NodeMonitor monitor;
     private volatile @Nullable Child child;
 
     TestNode(TestCluster cluster, int number) {
@@ -115,6 +123,11 @@ public final class TestNode {
     /// The address that its latest run has announced.
     public EndpointAddress endpoint() {
         return Objects.requireNonNull(endpoint, "the node has not started");
+    }
+
+    /// Where it serves its probes and its metrics, if the cluster is [TestCluster#monitored].
+    public URI monitor() {
+        return URI.create("http://" + HOST + ":" + httpPort.get());
     }
 
     public Path directory() {
@@ -222,6 +235,15 @@ public final class TestNode {
             port.set(embedded.address().port());
         }
         endpoint = embedded.advertisedAddress();
+        if (cluster.isMonitored) {
+            try {
+                monitor = ServiceLoader.load(NodeMonitor.Factory.class).findFirst().orElseThrow()
+                        .start(embedded(), options(), settings, new InetSocketAddress(HOST, httpPort.get()));
+            } catch (RuntimeException e) {
+                closeEmbedded();
+                throw e;
+            }
+        }
     }
 
     private void spawn(Jvm jvm, List<String> members) {
@@ -231,6 +253,9 @@ public final class TestNode {
             jvm.arguments(List.of("--data", directory(), "--members", String.join(",", members)));
         } else if (relay != null) {
             jvm.arguments("--advertise", address());
+        }
+        if (cluster.isMonitored) {
+            jvm.arguments("--http", monitor().getAuthority());
         }
         ProcessBuilder command = (isReleased() ? jvm.classPath(classPath) : jvm).builder();
         command.command(Stream.concat(cluster.prefix.stream(), command.command().stream()).toList());
@@ -279,7 +304,15 @@ public final class TestNode {
                     Verify.verify(hasStopped || isReleased(), "node %s does not stop", number);
                 }
             }
-        } else if (durable != null) {
+        } else {
+            closeEmbedded();
+        }
+    }
+
+    private void closeEmbedded() {
+        Optional.ofNullable(monitor).ifPresent(NodeMonitor::close);
+        monitor = null;
+        if (durable != null) {
             durable.close();
         } else {
             embedded().close();
