@@ -9,7 +9,7 @@ import java.util.Set;
 enum Action {
     REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
     RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, IDLE, FULL_NODE, FULL_CACHE, BURST,
-    CROWD, KILL_CLIENT, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+    CROWD, KILL_CLIENT, CLONE, REWIND, ROLL, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
 
     boolean suits(Plan.Deployment deployment) {
         if (deployment.hasDisks() || compareTo(ONE_WAY_CUT) >= 0) {
@@ -18,7 +18,8 @@ enum Action {
         return switch (this) {
             case REBALANCE, DRAIN, DISCARD -> deployment.nodes() > 1;
             case REMOVE_MEMBER -> deployment.isDurable() && deployment.nodes() > 1;
-            case COPY_AND_RESTORE -> deployment.isDurable();
+            case COPY_AND_RESTORE, CLONE -> deployment.isDurable();
+            case REWIND, ROLL -> deployment.isDurable() && deployment.nodes() > 2;
             case RENEW, REVOKE -> deployment.isSecured();
             // Clients go by the majority of their list.
             case STRANGER -> deployment.nodes() > 2 && deployment.link() == Link.TCP && !deployment.hasProcesses()
@@ -32,6 +33,16 @@ enum Action {
         };
     }
 
+    /// Whether it keeps [Orders]. Such an action has many variants and suits few deployments, so a plan draws it apart from the others.
+    boolean placesOrders() {
+        return this == CLONE || this == REWIND || this == ROLL;
+    }
+
+    /// Whether it decides by itself which nodes run.
+    private boolean ownsNodes() {
+        return this == COPY_AND_RESTORE || this == STRANGER || placesOrders();
+    }
+
     /// Whether it can find more in nodes that have processes of their own.
     boolean wantsProcesses() {
         return this == KILL || this == FULL_NODE || this == BURST || this == CROWD;
@@ -40,8 +51,7 @@ enum Action {
     /// Whether the manual allows both at once. All members must be restored from one backup.
     boolean goesWith(Action other) {
         Set<Action> harmless = EnumSet.of(DESTROY, CONFIGURE, INSPECT, PAUSE, CUT, BUSY_SCHEDULER, INTERRUPTS, IDLE, BURST);
-        return (this != COPY_AND_RESTORE || harmless.contains(other)) && (other != COPY_AND_RESTORE || harmless.contains(this))
-                && (this != STRANGER || harmless.contains(other)) && (other != STRANGER || harmless.contains(this))
+        return (!ownsNodes() || harmless.contains(other)) && (!other.ownsNodes() || harmless.contains(this))
                 && (this != other || !EnumSet.of(WRONG_CLOCK, REVOKE, RENEW).contains(this)) && compareTo(ONE_WAY_CUT) < 0;
     }
 
@@ -49,12 +59,12 @@ enum Action {
     Set<Harm> harms() {
         return switch (this) {
             case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE, KILL_CLIENT -> Set.of();
-            case RESTART, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
+            case RESTART, ROLL, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
             case BURST -> Set.of(Harm.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);
             case REVOKE -> Set.of(Harm.REFUSAL, Harm.OUTAGE);
             case DRAIN, DISCARD, REMOVE_MEMBER -> Set.of(Harm.OUTAGE, Harm.FEWER_MEMBERS);
-            case DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK, POWER_LOSS ->
+            case DUMP_AND_RESTORE, COPY_AND_RESTORE, CLONE, REWIND, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK, POWER_LOSS ->
                 Set.of(Harm.OUTAGE);
         };
     }

@@ -32,7 +32,7 @@ record Neighbours(Site site, Journal journal) {
     private static final Duration FILLING = Duration.ofSeconds(8);
     private static final int CLIENTS_MAX = 120;
 
-    private static String freshName() {
+    static String freshName() {
         return PREFIX + "-" + Values.nextVersion();
     }
 
@@ -66,7 +66,8 @@ record Neighbours(Site site, Journal journal) {
             }
             Stopwatch watch = Stopwatch.createStarted();
             for (; watch.elapsed().compareTo(FILLING) < 0 && (long) count * value.length < 2 * bytes; count += batch) {
-                add.accept(count);
+                int from = count;
+                new Signals(site).explainRefusal(Signals.STORAGE, () -> add.accept(from));
             }
         } catch (LeaseException e) {
             journal.note("the filling ends: " + e);
@@ -108,7 +109,8 @@ record Neighbours(Site site, Journal journal) {
         try {
             for (Stopwatch watch = Stopwatch.createStarted(); clients.size() < CLIENTS_MAX && watch.elapsed().compareTo(FILLING) < 0;) {
                 clients.add(site.connect(Credentials.NEIGHBOUR));
-                open(clients.getLast().map(name, Codec.INT, Codec.BYTES), replicas).put(clients.size(), new byte[1]);
+                new Signals(site).explainRefusal(Signals.ADMISSION,
+                        () -> open(clients.getLast().map(name, Codec.INT, Codec.BYTES), replicas).put(clients.size(), new byte[1]));
             }
         } catch (LeaseException e) {
             journal.note("a client of the crowd is refused: " + e);

@@ -86,10 +86,14 @@ final class Operator implements Environment {
     @Override
     public void recover(List<Plan.Step> scene) throws IOException {
         repairs.mend();
-        if (scene.stream().anyMatch(step -> Neighbours.ACTIONS.contains(step.action()))) {
+        if (scene.stream().anyMatch(step -> Neighbours.ACTIONS.contains(step.action()) || step.action().placesOrders())) {
             repairs.destroy(found -> found.name().startsWith(Neighbours.PREFIX));
         }
         journal.note("the cluster is whole");
+        // The other scenes are followed at once, and so the next one meets members that are still catching up.
+        if (scene.getFirst().seed() % 2 == 0) {
+            new Signals(site).checkWhole(repairs.observer, false);
+        }
         if (clientKill != null) {
             clientKill.check();
             clientKill = null;
@@ -100,6 +104,7 @@ final class Operator implements Environment {
 
     @Override
     public void end() {
+        new Signals(site).checkWhole(repairs.observer, true);
         if (journal.findings().isEmpty() && plan.seed() % 3 == 0) {
             repairs.destroyAll();
         }
@@ -130,6 +135,9 @@ final class Operator implements Environment {
             }
             case DUMP_AND_RESTORE -> dumpAndRestore(random, time);
             case COPY_AND_RESTORE -> copyAndRestore(time);
+            case CLONE -> new Staging(site, repairs.observer, upheavals, journal).rehearse(random, time);
+            case REWIND -> new Returns(site, repairs.observer, upheavals, journal).rewind(random, time);
+            case ROLL -> new Returns(site, repairs.observer, upheavals, journal).roll(random);
             case DESTROY -> destroy(subject);
             case CONFIGURE -> configure(subject, random);
             case INSPECT -> inspect(subject, random);

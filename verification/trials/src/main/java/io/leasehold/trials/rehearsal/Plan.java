@@ -1,8 +1,10 @@
 package io.leasehold.trials.rehearsal;
 
 import io.leasehold.rdma.Link;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -20,16 +22,22 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     /// @param hasProcesses whether the nodes run in JVMs of their own, with a small Java heap and few file descriptors
     /// @param isSecured whether they have TLS, tokens, a policy and quotas
     /// @param hasDisks whether they are those of the replicated torture, with simulated disks and a route from each to each
-    record Deployment(int nodes, boolean isDurable, boolean hasProcesses, Link link, int mebibytes, boolean isSecured, boolean hasDisks) {
-        static Deployment draw(RandomGenerator random) {
-            if (random.nextInt(30) == 0) {
-                return new Deployment(3, true, true, Link.TCP, 64, false, true);
+    /// @param release the class path of the earlier release that they run; empty for the present code
+    record Deployment(int nodes, boolean isDurable, boolean hasProcesses, Link link, int mebibytes, boolean isSecured, boolean hasDisks,
+            String release) {
+        static Deployment draw(RandomGenerator random, String release) {
+            if (random.nextInt(30) == 0 && release.isEmpty()) {
+                return new Deployment(3, true, true, Link.TCP, 64, false, true, release);
             }
             // A process takes seconds to start, and one suffices to run out of heap or descriptors.
             boolean hasProcesses = random.nextInt(6) == 0;
             return new Deployment(pick(hasProcesses ? List.of(1, 1, 1, 1, 3) : List.of(1, 2, 3, 3, 3, 4), random), random.nextBoolean(),
-                    hasProcesses, random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP, pick(List.of(32, 64), random),
-                    random.nextInt(6) == 0, false);
+                    hasProcesses || !release.isEmpty(), random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP,
+                    pick(List.of(32, 64), random), random.nextInt(6) == 0, false, release);
+        }
+
+        boolean isOfRelease() {
+            return !release.isEmpty();
         }
 
         @Override
@@ -56,21 +64,38 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     }
 
     static Plan draw(long seed) {
+        return draw(seed, "");
+    }
+
+    /// @param release as in a [Deployment]
+    static Plan draw(long seed, String release) {
         RandomGenerator random = new SplittableRandom(seed);
-        Deployment deployment = Deployment.draw(random);
+        Deployment deployment = Deployment.draw(random, release);
         List<Kind> kinds = Stream.concat(Stream.of(Kind.MAP, Kind.MAP, Kind.CACHE, Kind.QUEUE, Kind.WORK_QUEUE), Stream.of(Kind.values()))
                 .filter(kind -> deployment.isDurable || !kind.needsReplicas()).toList();
         // A few structures are busy enough to race, and many let each action meet most kinds.
         List<Structure> structures = IntStream.range(0, random.nextBoolean() ? random.nextInt(1, 4) : random.nextInt(5, 12))
                 .mapToObj(number -> drawStructure(pick(kinds, random), number, deployment, random)).toList();
-        List<Action> suitable = Stream.of(Action.values()).filter(action -> action.suits(deployment))
+        List<Action> suitable = Stream.of(Action.values()).filter(action -> action.suits(deployment) && !action.placesOrders())
                 .flatMap(action -> Collections.nCopies(deployment.hasProcesses && action.wantsProcesses() ? 4 : 1, action).stream())
                 .toList();
         List<Action> actions = Stream.generate(() -> pick(suitable, random)).limit(random.nextInt(1, 6)).toList();
-        List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, random)).limit(random.nextInt(2, 6)).toList();
+        List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, actions, random)).limit(random.nextInt(2, 6)).toList();
         Plan plan = new Plan(seed, deployment, structures, scenes);
         // The torture's nodes come with histories of their own.
-        return !deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan;
+        return (!deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan).withOrders(actions, random);
+    }
+
+    /// Gives most durable deployments a scene with a clone, a rewind or a rolling restart. The first scene stays the one that kills.
+    private Plan withOrders(List<Action> others, RandomGenerator random) {
+        List<Action> suitable = Stream.of(Action.CLONE, Action.CLONE, Action.REWIND, Action.REWIND, Action.ROLL)
+                .filter(action -> action.suits(deployment)).toList();
+        if (suitable.isEmpty() || random.nextInt(4) == 0) {
+            return this;
+        }
+        List<List<Step>> more = new ArrayList<>(scenes);
+        more.add(random.nextInt(1, scenes.size() + 1), drawScene(suitable, others, random));
+        return new Plan(seed, deployment, structures, List.copyOf(more));
     }
 
     /// Adds a map, a queue and a counter with histories, and kills a client of theirs amid the first scene.
@@ -94,14 +119,20 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         return new Structure(kind, prefix + kind + "-" + number, isReplicated ? replicas : 0, seed);
     }
 
-    private static List<Step> drawScene(List<Action> actions, RandomGenerator random) {
-        Step first = new Step(pick(actions, random), random.nextLong());
-        Step second = new Step(pick(actions, random), random.nextLong());
+    private static List<Step> drawScene(List<Action> firsts, List<Action> seconds, RandomGenerator random) {
+        Step first = new Step(pick(firsts, random), random.nextLong());
+        Step second = new Step(pick(seconds, random), random.nextLong());
         return random.nextBoolean() && first.action.goesWith(second.action) ? List.of(first, second) : List.of(first);
     }
 
     static <T> T pick(List<T> choices, RandomGenerator random) {
         return choices.get(random.nextInt(choices.size()));
+    }
+
+    /// The plan with only those scenes that have one of these actions.
+    Plan only(Set<Action> wanted) {
+        return new Plan(seed, deployment, structures,
+                scenes.stream().filter(scene -> scene.stream().map(Step::action).anyMatch(wanted::contains)).toList());
     }
 
     /// The plans that lack one structure, one scene or one step.

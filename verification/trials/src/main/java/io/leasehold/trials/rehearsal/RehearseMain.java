@@ -7,9 +7,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.logging.FileHandler;
 import java.util.logging.Handler;
@@ -29,6 +31,7 @@ import picocli.CommandLine.Option;
 final class RehearseMain implements Callable<Integer> {
     // The JDK forgets the settings of a logger that nobody refers to.
     private static final Logger LOG = Logger.getLogger("");
+    private static final int SKIPS_MAX = 100_000;
 
     @Option(names = "--minutes", paramLabel = "N", defaultValue = "10",
             description = "for how long it begins new runs; with 0 it makes one (default: ${DEFAULT-VALUE})")
@@ -40,6 +43,13 @@ final class RehearseMain implements Callable<Integer> {
     @Option(names = "--shorten", paramLabel = "N", defaultValue = "10",
             description = "how many runs it may spend on leaving steps out of a plan that has failed (default: ${DEFAULT-VALUE})")
     private int shortenings;
+
+    @Option(names = "--only", paramLabel = "ACTION", split = ",",
+            description = "runs only the scenes with one of these actions, and skips seeds without any: ${COMPLETION-CANDIDATES}")
+    private Set<Action> wanted = EnumSet.allOf(Action.class);
+
+    @Option(names = "--release", paramLabel = "CLASS_PATH", description = "runs all nodes as processes of an earlier release")
+    private String release = "";
 
     @Option(names = "--verbose", description = "also prints each step and command")
     private boolean isVerbose;
@@ -57,7 +67,8 @@ final class RehearseMain implements Callable<Integer> {
         int runs = 0;
         int failures = 0;
         do {
-            Plan plan = Plan.draw(seed + runs++);
+            Plan plan = nextPlan();
+            runs++;
             Optional<String> failure = run(plan, coverage);
             IO.println(String.format(Locale.ROOT, "%5d s: %s %s", watch.elapsed().toSeconds(),
                     failure.isEmpty() ? "passed" : "FAILED", plan));
@@ -70,6 +81,11 @@ final class RehearseMain implements Callable<Integer> {
         IO.println(String.format(Locale.ROOT, "%n%s%n%n%d of %d runs have failed; the others have had %,d operations", coverage, failures,
                 runs, coverage.operations()));
         return failures == 0 ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    }
+
+    private Plan nextPlan() {
+        return Stream.generate(() -> Plan.draw(seed++, release).only(wanted)).limit(SKIPS_MAX).filter(plan -> !plan.scenes().isEmpty())
+                .findFirst().orElseThrow(() -> new IllegalArgumentException("no seed draws any of " + wanted + " for these nodes"));
     }
 
     /// Runs a plan in a temporary directory, which stays if it fails.

@@ -12,6 +12,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// The cluster that a plan asks for, with its credentials and its operator's commands. Thread-safe.
 final class Site implements AutoCloseable {
@@ -36,13 +38,17 @@ final class Site implements AutoCloseable {
     private final Optional<WatchedPolicy> policy;
 
     Site(Plan.Deployment deployment, Path root, Consumer<String> diary) throws IOException {
+        this(deployment, root, diary, deployment.isSecured() ? new Credentials(root, deployment.mebibytes()) : null);
+    }
+
+    private Site(Plan.Deployment deployment, Path root, Consumer<String> diary, @Nullable Credentials files) throws IOException {
         this.deployment = deployment;
         this.root = root;
-        credentials = deployment.isSecured() ? Optional.of(new Credentials(root, deployment.mebibytes())) : Optional.empty();
+        credentials = Optional.ofNullable(files);
         commands = new Commands(credentials.map(Credentials::optionsOfCommand).orElse(List.of()), diary);
         policy = credentials.map(Credentials::policy).map(WatchedPolicy::of);
         cluster = (deployment.isDurable() ? TestCluster.durable(root, deployment.nodes()) : TestCluster.inMemory(deployment.nodes()))
-                .memory((long) deployment.mebibytes() << 20).over(deployment.link())
+                .memory((long) deployment.mebibytes() << 20).over(deployment.link()).monitored()
                 .options(usual -> policy.map(usual::withPolicy).orElse(usual)
                         .withDevice(usual.device().withLinks(deployment.link(), Link.TCP, Link.LOCAL)))
                 .settings(usual -> credentials.map(Credentials::ofNode).map(usual::tls).orElse(usual));
@@ -52,11 +58,19 @@ final class Site implements AutoCloseable {
                     .arguments(credentials.map(Credentials::optionsOfNode).orElse(List.of())));
         }
         nodes = cluster.nodes();
+        if (deployment.isOfRelease()) {
+            nodes.forEach(node -> node.release(deployment.release()));
+        }
         if (deployment.link() == Link.TCP) {
             for (TestNode node : nodes) {
                 node.advertiseRelay();
             }
         }
+    }
+
+    /// A site at other addresses whose nodes have the same credentials, so that those do not keep the two apart.
+    Site twin() throws IOException {
+        return new Site(deployment, Files.createTempDirectory(root, "twin-"), commands.diary(), credentials.orElse(null));
     }
 
     int run(Object... words) {

@@ -33,6 +33,13 @@ final class RehearsalTest {
     }
 
     @Test
+    void aRewoundMemberLosesNothing(@TempDir Path root) throws IOException {
+        StringBuilder journal = new StringBuilder();
+        assertThat(Rehearsal.run(Plan.draw(701).only(Set.of(Action.REWIND)), root, new Coverage(), journal::append).orElse("")).isEmpty();
+        assertThat(journal).contains("node 0 is rewound, while node 1 lags and node 2 is down");
+    }
+
+    @Test
     void seedsDrawEveryKindWithEveryAction_andTheSamePlanEachTime() {
         Coverage coverage = new Coverage();
         LongStream.range(0, 20_000).mapToObj(Plan::draw)
