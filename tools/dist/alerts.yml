@@ -18,7 +18,7 @@ groups:
           description: "Its path /health gives the reason. Stop no other member meanwhile."
       # A node refuses work when a usage reaches 1. These rules have no `for`, so that they fire before that.
       - alert: LeaseholdMemoryLow
-        expr: leasehold_node_limit_usage_ratio{limit=~"memory|replica_memory|pool"} > 0.8
+        expr: leasehold_node_limit_usage_ratio{limit=~"memory|replica_memory|pool|work_queue"} > 0.8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."

@@ -145,6 +145,8 @@ final class SignalsTest {
             IntStream.range(0, 2000).forEach(key -> cache.put(key, new byte[10_000]));
             assertThat(metric(monitor, "limit", "memory")).isLessThan(WARNING);
             client.destroy("pages");
+            var jobs = client.workQueue("jobs", Codec.BYTES).open();
+            assertWarnsFirst(monitor, "work_queue", _ -> jobs.add(new byte[512 << 10]));
             Session other = cluster.session("other");
             assertWarnsFirst(monitor, "memory", _ -> other.allocate(512 << 10));
         }

@@ -42,6 +42,11 @@ public final class Ledger implements AutoCloseable {
         charges.remove(charge);
     }
 
+    /// The most that any one holder has for a purpose.
+    public long largestBytes(Purpose purpose) {
+        return charges.stream().filter(charge -> charge.purpose == purpose).mapToLong(Charge::bytes).max().orElse(0);
+    }
+
     public HeapReport report() {
         Map<HeapReport.Item, Long> sums = charges.stream().collect(Collectors.groupingBy(
                 charge -> new HeapReport.Item(charge.purpose.label(), charge.payer.principal(), charge.structure, 0),

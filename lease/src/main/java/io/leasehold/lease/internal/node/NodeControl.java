@@ -100,7 +100,7 @@ public final class NodeControl implements ControlLoop.Turns {
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
                 new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), wallClock, loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, headroom, timerQueue, clock, closer);
-        limits = new NodeLimits(options, sessions, calls.delegations(), memory, ledger.budget());
+        limits = new NodeLimits(options, sessions, calls.delegations(), memory, ledger);
     }
 
     private void evict(Allocation space) {

@@ -5,6 +5,8 @@ import com.google.common.collect.Multiset;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.Ledger;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.node.call.Delegations;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Account;
@@ -18,14 +20,16 @@ import java.util.Map;
 import java.util.function.ToIntFunction;
 
 /// Measures the limits that the control thread enforces. Only that thread uses it.
-record NodeLimits(NodeOptions options, SessionTable sessions, Delegations delegations, MemoryDesk desk, Budget budget) {
+record NodeLimits(NodeOptions options, SessionTable sessions, Delegations delegations, MemoryDesk desk, Ledger ledger) {
     List<LimitUsage> measure(NodeReport report) {
+        Budget budget = ledger.budget();
         NodeMemory memory = desk.memory();
         Map<Account, Long> cached = desk.caches().evictableBytes();
         long returningBytes = report.memory().quarantinedBytes() + cached.values().stream().mapToLong(Long::longValue).sum();
         List<LimitUsage> all = new ArrayList<>(budget.limits());
         all.add(new LimitUsage(Limit.MEMORY, memory.bytes() - memory.freeBytes() - returningBytes, memory.bytes()));
         memory.pools().values().forEach(pool -> all.add(pool.usage()));
+        all.add(new LimitUsage(Limit.WORK_QUEUE, ledger.largestBytes(Purpose.JOBS), memory.bytes()));
         all.add(new LimitUsage(Limit.NAMES, desk.mostNames(), MemoryDesk.NAMES_MAX));
         all.add(new LimitUsage(Limit.SESSIONS, sessions.clientCount(), Math.min(options.maxSessions(), NodeSize.sessionsFitting(budget))));
         all.add(new LimitUsage(Limit.LEASES, report.inUse().leases(), options.maxLeases()));

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /// waits for agreement while the cause lasts. Thread-safe.
 record Signals(Site site) {
     /// The limits that refuse a write or a client. A host's disk may be nearly full all along, and would explain any refusal.
-    static final String STORAGE = "(quota_)?(memory|replica_memory|java_heap)";
+    static final String STORAGE = "(quota_)?(memory|replica_memory|java_heap)|work_queue|call_buffers";
     static final String ADMISSION = STORAGE + "|(quota_)?(sessions|leases)|descriptors|threads";
     /// The shipped rules alert above this use of a limit.
     private static final double ALERT_RATIO = 0.8;
