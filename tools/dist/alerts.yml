@@ -59,6 +59,12 @@ groups:
         annotations:
           summary: "{{ $labels.subject }} is at {{ $value | humanizePercentage }} of its {{ $labels.limit }} at {{ $labels.instance }}."
           description: "Have the principal free something, or raise its quota in the policy."
+      - alert: LeaseholdTokenFloorNeeded
+        expr: leasehold_node_limit_usage_ratio{limit="token_floor"} > 0.8
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} grants no lock, because it was restored and cannot know its last fencing token."
+          description: "Read its log, and run `leasehold members token-floor`."
       - alert: LeaseholdLimitReached
         expr: leasehold_node_limit_usage_ratio > 0.95
         for: 1m

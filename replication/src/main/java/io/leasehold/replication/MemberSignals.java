@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
 ///
 /// @param groups gives nothing until the node has joined its cluster
 record MemberSignals(Watchdog watchdog, Footprint footprint, Tables tables, ReplicaQuotas quotas, Path directory,
-        Supplier<Optional<Groups>> groups) implements ReplicaSignals {
+        PeerRooms rooms, Budget budget, TokenFloor tokens, Supplier<Optional<Groups>> groups) implements ReplicaSignals {
     private static final System.Logger LOG = System.getLogger(MemberSignals.class.getName());
 
     @Override
@@ -38,6 +39,9 @@ record MemberSignals(Watchdog watchdog, Footprint footprint, Tables tables, Repl
     public List<LimitUsage> limits() {
         List<LimitUsage> all = new ArrayList<>();
         all.add(new LimitUsage(Limit.REPLICA_MEMORY, tables.storedBytes(), footprint.limitBytes()));
+        all.addAll(rooms.ofSilent(all.getFirst()));
+        budget.limits().stream().filter(own -> own.limit() == Limit.JAVA_HEAP).map(rooms::ofSilent).forEach(all::addAll);
+        all.add(new LimitUsage(Limit.TOKEN_FLOOR, tokens.needsOperator() ? 1 : 0, 1));
         disk().ifPresent(all::add);
         groups.get().map(Groups::catalogue).ifPresent(catalogue -> {
             all.add(new LimitUsage(Limit.REPLICATED_NAMES, catalogue.after("").count(), CatalogueState.NAMES_MAX));

@@ -1,6 +1,9 @@
 package io.leasehold.replication;
 
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -23,7 +26,10 @@ final class PeerRooms {
     private final Map<Integer, Lead> byNode = new ConcurrentHashMap<>();
 
     /// @param canCatchUp whether the member surely had room for what it lacked
-    private record Lead(long memoryBytes, long heapBytes, boolean canCatchUp, long heardNanos) {
+    private record Lead(long memoryBytes, long heapBytes, boolean canCatchUp, long heardNanos, boolean isSilent) {
+        Lead silenced() {
+            return new Lead(memoryBytes, heapBytes, canCatchUp, heardNanos, true);
+        }
     }
 
     PeerRooms(LongSupplier memoryRoom, LongSupplier heapRoom, LongSupplier clock) {
@@ -45,17 +51,31 @@ final class PeerRooms {
             heapLead = Math.clamp(heapLead, seen - Math.max(0, lackingBytes), seen - Math.min(0, lackingBytes));
         }
         byNode.put(node, new Lead(memoryBytes - lackingBytes - memoryRoom.getAsLong(), heapLead,
-                lackingBytes - SLACK_BYTES <= Math.min(memoryBytes, heapBytes.orElse(memoryBytes)), clock.getAsLong()));
+                lackingBytes - SLACK_BYTES <= Math.min(memoryBytes, heapBytes.orElse(memoryBytes)), clock.getAsLong(), false));
     }
 
     /// Refusing writes would not help a member that is too small already.
     void noteSilence(int node) {
         byNode.computeIfPresent(node,
-                (_, last) -> last.canCatchUp && clock.getAsLong() - last.heardNanos < SILENCE_MAX.toNanos() ? last : null);
+                (_, last) -> last.canCatchUp && clock.getAsLong() - last.heardNanos < SILENCE_MAX.toNanos() ? last.silenced() : null);
     }
 
     void retain(List<Integer> members) {
         byNode.keySet().retainAll(members);
+    }
+
+    /// Stands in for the gauges of the silent members that have less room than this node.
+    ///
+    /// @param own this node's usage of its replicas' memory or of its Java heap
+    List<LimitUsage> ofSilent(LimitUsage own) {
+        List<LimitUsage> all = new ArrayList<>();
+        byNode.forEach((node, lead) -> {
+            long leadBytes = own.limit() == Limit.JAVA_HEAP ? lead.heapBytes : lead.memoryBytes;
+            if (lead.isSilent && leadBytes < 0) {
+                all.add(new LimitUsage(own.limit(), "node " + node, own.used(), Math.max(own.used(), own.max() + leadBytes)));
+            }
+        });
+        return all;
     }
 
     /// The least room at this node and at `nodes`.

@@ -280,8 +280,8 @@ public final class ReplicationNode implements DurableNode {
         peers = others;
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
         Budget budget = node.ledger().budget();
-        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups),
-                new PeerRooms(this::roomBytes, budget::storedRoom, options.clock()), options.clock());
+        PeerRooms rooms = new PeerRooms(this::roomBytes, budget::storedRoom, options.clock());
+        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, options.clock());
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
@@ -296,7 +296,8 @@ public final class ReplicationNode implements DurableNode {
                 activity, this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
-        node.setReplicaSignals(new MemberSignals(watchdog, footprint, memory, quotas, data.root(), () -> Optional.ofNullable(groups)));
+        node.setReplicaSignals(new MemberSignals(watchdog, footprint, memory, quotas, data.root(), rooms, budget, tokens,
+                () -> Optional.ofNullable(groups)));
         data.migrate(admission::requireNoOldMember);
         BooleanSupplier admit = admitting(admission, applier, witnesses);
         if (admit.getAsBoolean() && data.identity().hasJoined()) {

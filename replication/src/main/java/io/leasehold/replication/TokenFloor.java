@@ -34,6 +34,7 @@ final class TokenFloor {
 
     private final Path root;
     private volatile boolean isInDoubt;
+    private volatile boolean needsOperator;
     // Guarded by this.
     private Future<?> raising = CompletableFuture.completedFuture(null);
     private String lastWarning = "";
@@ -71,7 +72,12 @@ final class TokenFloor {
             }
             isInDoubt = false;
         }
-        Optional<String> _ = judge(catalogue);
+        needsOperator = judge(catalogue).isPresent();
+    }
+
+    /// Whether this node leads, and grants no lock until it is told a floor.
+    boolean needsOperator() {
+        return needsOperator;
     }
 
     /// Sets the floor if this node leads and can tell it, and returns why if only the operator can.

@@ -2,6 +2,8 @@ package io.leasehold.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -20,6 +22,8 @@ final class PeerRoomsTest {
         rooms.noteSilence(1);
         ownBytes -= GIBIBYTE;
         assertThat(rooms.leastBytes(GROUP)).isEqualTo(GIBIBYTE);
+        assertThat(rooms.ofSilent(new LimitUsage(Limit.REPLICA_MEMORY, 9 * GIBIBYTE, 18 * GIBIBYTE)))
+                .containsExactly(new LimitUsage(Limit.REPLICA_MEMORY, "node 1", 9 * GIBIBYTE, 10 * GIBIBYTE));
         assertThat(rooms.leastBytes(List.of(0, 2))).isEqualTo(ownBytes);
         nowNanos += PeerRooms.SILENCE_MAX.toNanos();
         rooms.noteSilence(1);

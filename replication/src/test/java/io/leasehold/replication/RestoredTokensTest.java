@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
@@ -85,6 +87,8 @@ final class RestoredTokensTest {
                     () -> assertThatExceptionOfType(NodeUnavailableException.class)
                             .isThrownBy(() -> hasty.ask(0, acquire, hasty.begin("lock"))).actual().getMessage().contains("token-floor"));
 
+            Await.until(TestCluster.LONG, "a gauge shows it", () -> cluster.nodes().stream()
+                    .anyMatch(node -> node.embedded().limits().contains(new LimitUsage(Limit.TOKEN_FLOOR, 1, 1))));
             client.members().setTokenFloor(floor);
             Await.until(TestCluster.LONG, "no member is in doubt",
                     () -> cluster.nodes().stream().noneMatch(node -> Files.exists(node.directory().resolve("restored"))));

@@ -19,7 +19,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -209,7 +208,7 @@ final class Snapshots implements StateMachineStorage {
     void throttle(int bytes) {
         Thread last = writer;
         if (last != null && last.isAlive() && schedule.isOutrun()) {
-            LockSupport.parkNanos(THROTTLE_NANOS_PER_BYTE * bytes);
+            Uninterruptibles.joinUninterruptibly(last, Duration.ofNanos(THROTTLE_NANOS_PER_BYTE * bytes));
         }
     }
 

@@ -2,7 +2,7 @@ package io.leasehold.lease.internal.signals;
 
 /// Says how near a node is to refusing at one limit.
 ///
-/// @param subject the principal or the pool; empty for the whole node
+/// @param subject the principal, the pool or a silent member; empty for the whole node
 public record LimitUsage(Limit limit, String subject, long used, long max) {
     public LimitUsage(Limit limit, long used, long max) {
         this(limit, "", used, max);
