@@ -68,7 +68,7 @@ public final class WordFile {
         for (String line : text(file, expected).lines().toList()) {
             number++;
             try {
-                List<Word> words = isComment.test(line) ? List.of() : words(line);
+                List<Word> words = isComment.test(line) ? List.of() : split(line);
                 if (!words.isEmpty()) {
                     parser.accept(words, number);
                 }
@@ -84,7 +84,7 @@ public final class WordFile {
     /// @hidden
     @InternalApi
     @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
-    public static List<Word> words(String line) {
+    public static List<Word> split(String line) {
         List<Word> words = new ArrayList<>();
         for (Matcher next = WORD.matcher(line); next.lookingAt(); next.region(next.end(), line.length())) {
             String word = next.group(1);

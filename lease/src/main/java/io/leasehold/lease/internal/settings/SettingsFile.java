@@ -46,7 +46,7 @@ final class SettingsFile {
     /// Whether a file would accept `value`, and read it exactly as it stands.
     static boolean isLiteral(NodeFlag flag, String value) {
         try {
-            List<Word> words = WordFile.words(value);
+            List<Word> words = WordFile.split(value);
             checkText(words, 0);
             return join(words).equals(value) && !(flag.takesPath() && FOR_A_SHELL.matcher(value).matches());
         } catch (IllegalArgumentException _) {
