@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The directories of a stopped cluster of three are copied to other addresses.
@@ -134,6 +136,16 @@ final class CopiedDirectoryTest {
         stock(client).set(1, "moved");
 
         Replicas.awaitInSync(client, 1, 0, 1, 2);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theVerySameDirectoryNeedsNoConsent() {
+        live.start(0, 1);
+
+        live.node(2).moveTo(copy.node(2).port()).start();
+
+        awaitListsOnlyItself(live);
     }
 
     @Test

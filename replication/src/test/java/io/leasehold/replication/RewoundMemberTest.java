@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,15 @@ final class RewoundMemberTest {
     private void awaitTroubles(String part) {
         Await.until(LONG, "node 1 has the troubles " + part,
                 () -> client.members().health(1).filter(health -> health.troubles().toString().contains(part)).isPresent());
+    }
+
+    private void rewindAndAwaitRecovery() {
+        Replicas.awaitInSync(client, 1, 0, 1, 2);
+        cluster.stop(1);
+        rewind();
+        cluster.start(1);
+        Replicas.awaitInSync(client, 1, 0, 1, 2);
+        awaitTroubles("[]");
     }
 
     @Test
@@ -97,17 +107,19 @@ final class RewoundMemberTest {
     }
 
     @Test
+    void itCatchesUpFromASnapshot_andStartsAgain() {
+        IntStream.range(0, 50).forEach(_ -> stock.set(1, "x".repeat(400_000)));
+        rewindAndAwaitRecovery();
+        cluster.stop(0, 1);
+        cluster.start(1);
+        assertThat(stock.remove(1)).hasSize(400_000);
+    }
+
+    @Test
     void itCatchesUpUnderAnIdleLeaderThatCountsOnWhatItHad_eachTime() {
         for (int time = 0; time < 2; time++) {
             stock.set(time, "late");
-            Replicas.awaitInSync(client, 1, 0, 1, 2);
-            cluster.stop(1);
-            rewind();
-
-            cluster.start(1);
-
-            Replicas.awaitInSync(client, 1, 0, 1, 2);
-            awaitTroubles("[]");
+            rewindAndAwaitRecovery();
         }
     }
 }

@@ -16,6 +16,7 @@ import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -238,7 +239,7 @@ public final class TestNode {
         if (cluster.isMonitored) {
             try {
                 monitor = ServiceLoader.load(NodeMonitor.Factory.class).findFirst().orElseThrow()
-                        .start(embedded(), options(), settings, new InetSocketAddress(HOST, httpPort.get()));
+                        .start(embedded(), options(), settings, new InetSocketAddress(InetAddress.ofLiteral(HOST), httpPort.get()));
             } catch (RuntimeException e) {
                 closeEmbedded();
                 throw e;
