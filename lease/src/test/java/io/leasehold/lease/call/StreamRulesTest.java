@@ -14,11 +14,13 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -35,6 +37,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class StreamRulesTest {
     private static final DeviceOptions TCP = DeviceOptions.soft().withLinks(Link.TCP);
+    /// Its streams put up with a second of silence.
+    private static final SessionOptions IMPATIENT = SessionOptions.defaults().withTimeouts(LONG, Duration.ofSeconds(4));
 
     private final CallFixture fixture = new CallFixture(CallFixture.OPTIONS, TCP, true);
 
@@ -43,10 +47,8 @@ final class StreamRulesTest {
         fixture.close();
     }
 
-    /// Its streams put up with a second of silence.
     private Session impatient() {
-        return Session.connect(fixture.device, fixture.node.address(),
-                SessionOptions.defaults().withPrincipal(fixture.principal).withTimeouts(LONG, Duration.ofSeconds(4)));
+        return Session.connect(fixture.device, fixture.node.address(), IMPATIENT.withPrincipal(fixture.principal));
     }
 
     @Test
@@ -59,6 +61,22 @@ final class StreamRulesTest {
             work.complete(PING);
             assertThat(slow.join()).isEqualTo(PING);
             assertThat(fixture.connections).hasSize(1);
+        }
+    }
+
+    /// The node drops the responses of a stream that ends, and may have no copy for a retry.
+    @Test
+    void aStreamOutlastsAPauseOfTheWholeNode() throws IOException {
+        try (Relay relay = new Relay(fixture.node.address().port()); Session session = Session.connect(fixture.device,
+                EndpointAddress.parse(relay.address()), IMPATIENT.withPrincipal(fixture.principal))) {
+            Caller caller = session.openHeap("heap").caller().orElseThrow();
+            CompletableFuture<byte[]> slow = caller.update(SWAPPING, HOLD, LONG);
+            CompletableFuture<byte[]> work = fixture.nextHeld();
+            relay.hold();
+            work.complete(PING);
+            assertThat(failureOf(caller.query(READING, PING, Duration.ofMillis(2500)))).hasMessageContaining("its timeout passed");
+            relay.restore();
+            assertThat(slow.join()).isEqualTo(PING);
         }
     }
 

@@ -49,6 +49,9 @@ final class CallClient {
     private static final long GATHER_NANOS = 500_000;
     /// Unless the link is far, parking and waking a platform thread cost more than its call, so a caller that does not lead yields first.
     private static final int YIELDS_MAX = 16;
+    /// A stream that ignores a ping counts as broken once the node has responded to so many heartbeats. A new stream would not help against
+    /// a node that is paused or throttled, and the responses on the old one would be lost.
+    private static final int HEARTBEATS_PER_PING = 2;
 
     private final Callable<Pipe> connector;
     private final SessionState state;
@@ -68,10 +71,11 @@ final class CallClient {
     private volatile @Nullable CallsInFlight line;
     private volatile boolean isFar;
     private volatile long sentNanos;
+    private volatile boolean hasPinged;
     // Only the leader uses these.
     private final WaitPolicy policy = new WaitPolicy();
     private long heardNanos;
-    private boolean hasPinged;
+    private long heartbeatsAtPing;
     private long roundTripNanosMin = Long.MAX_VALUE;
 
     /// Creates a client that is not connected.
@@ -89,6 +93,10 @@ final class CallClient {
 
     boolean isConnected() {
         return line != null;
+    }
+
+    boolean awaitsPing() {
+        return hasPinged && open.get() > 0;
     }
 
     /// Whether the client may still use the session's device.
@@ -278,16 +286,21 @@ final class CallClient {
             }
         }
         if (isQuick || !now.hasCalls()) {
-            heardNanos = nowNanos;
-            hasPinged = false;
+            hearAt(nowNanos);
         }
         now.send();
     }
 
     private long hear() {
-        hasPinged = false;
-        heardNanos = clock.getAsLong();
-        return heardNanos;
+        return hearAt(clock.getAsLong());
+    }
+
+    private long hearAt(long nowNanos) {
+        if (hasPinged) {
+            hasPinged = false;
+        }
+        heardNanos = nowNanos;
+        return nowNanos;
     }
 
     /// Sends, sleeps until the pipe may be ready, and receives. Returns the time afterwards.
@@ -307,12 +320,15 @@ final class CallClient {
         if (now.receive()) {
             return hear();
         }
-        if (leftNanos <= 0 && (isQuick || hasPinged)) {
+        if (leftNanos <= 0 && (isQuick || (hasPinged && state.heartbeats() - heartbeatsAtPing >= HEARTBEATS_PER_PING))) {
             now.fail(new SocketTimeoutException("the node was silent for " + silenceNanos / 1_000_000 + " ms"));
         } else if (leftNanos <= 0) {
-            now.ping();
-            hear();
-            hasPinged = true;
+            if (!hasPinged) {
+                now.ping();
+                heartbeatsAtPing = state.heartbeats();
+                hasPinged = true;
+            }
+            heardNanos = clock.getAsLong();
         }
         return clock.getAsLong();
     }

@@ -67,6 +67,11 @@ public final class SessionCalls {
         engine.close();
     }
 
+    /// Whether a stream is silent, and heartbeats have to show whether the whole node is.
+    public boolean awaitsPing() {
+        return providers.awaitsPing();
+    }
+
     /// Whether a call may still use the session's device.
     public boolean isBusy() {
         return providers.isBusy();

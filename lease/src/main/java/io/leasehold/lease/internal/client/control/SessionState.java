@@ -10,6 +10,7 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.UpgradeConflictException;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.rdma.EndpointAddress;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,8 @@ public final class SessionState {
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
     private final IdleSessionTracker holdings = new IdleSessionTracker(this);
     private volatile @Nullable RuntimeException refusal;
+    private final AtomicLong heartbeats = new AtomicLong();
+    private volatile long heartbeatNanos;
 
     public SessionState(EndpointAddress node) {
         this.node = node;
@@ -46,6 +49,19 @@ public final class SessionState {
 
     public boolean isOpen() {
         return ending.get() == null;
+    }
+
+    /// Notes the response to a heartbeat. Those that have piled up behind a pause of the node count as one.
+    public void noteHeartbeat(long sentNanos, long receivedNanos) {
+        if (heartbeats.get() == 0 || sentNanos - heartbeatNanos >= 0) {
+            heartbeatNanos = receivedNanos;
+            heartbeats.incrementAndGet();
+        }
+    }
+
+    /// How often the node has shown that it runs.
+    public long heartbeats() {
+        return heartbeats.get();
     }
 
     /// Ends the session.

@@ -208,6 +208,7 @@ public final class SessionCore implements Informant {
     private void learnClock(ControlCall call, Object reply) {
         if (reply instanceof BeatReply beat) {
             clock.exchange(call.sentNanos, beat.arrivedNanos(), beat.leftNanos(), call.receivedNanos);
+            state.noteHeartbeat(call.sentNanos, call.receivedNanos);
         } else if (reply instanceof Notices received) {
             learnClock(call, received.beat());
             notices.deliver(received);
@@ -227,7 +228,7 @@ public final class SessionCore implements Informant {
     }
 
     private void beat(HeartbeatPace pace) {
-        if (state.isOpen() && pace.isDue(leases.size() > 0 || notices.hasWriters(), path.doorbells())) {
+        if (state.isOpen() && pace.isDue(leases.size() > 0 || notices.hasWriters() || calls.awaitsPing(), path.doorbells())) {
             Beat beat = new Beat(clock.localNanos());
             control.send("beat", offersUpkeep() ? new PollNotices(beat) : beat, deadline(), this::learnClock);
         }
