@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -62,14 +63,15 @@ final class PeerMonitor {
     /// Asks the other members in the background.
     ///
     /// @param aboutObjects whether to ask also which objects they can run
-    void poll(boolean aboutObjects) {
+    /// @param onResponse asks a member whatever else is due, once that has responded
+    void poll(boolean aboutObjects, IntConsumer onResponse) {
         List<Integer> members = peers.holders(Place.CATALOGUE.group());
         heard.keySet().retainAll(members);
         misses.keySet().retainAll(members);
         rooms.retain(members);
         for (int node : members) {
             if (node != self && asking.add(node)) {
-                Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects));
+                Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects, onResponse));
             }
         }
     }
@@ -83,7 +85,7 @@ final class PeerMonitor {
         return report.map(Peers.Report::status).filter(said -> said.cluster() == peers.cluster());
     }
 
-    private void ask(int node, boolean aboutObjects) {
+    private void ask(int node, boolean aboutObjects, IntConsumer onResponse) {
         try {
             Optional<NodeAnswer.Status> status = describe(node);
             Heard before = heard.get(node);
@@ -92,6 +94,7 @@ final class PeerMonitor {
                 rooms.note(node, status.get().roomBytes(), askHeapRoom(node), lackingBytes(node, status.get()));
                 heard.put(node, new Heard(before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
+                onResponse.accept(node);
             } else {
                 heard.remove(node);
                 rooms.noteSilence(node);

@@ -19,6 +19,7 @@ final class PeerRooms {
     static final Duration SILENCE_MAX = Duration.ofMinutes(5);
     /// A member that keeps up may have overdrawn its room by the entries in flight.
     private static final long SLACK_BYTES = 4 << 20;
+    private static final int SELF = -1;
 
     private final LongSupplier memoryRoom;
     private final LongSupplier heapRoom;
@@ -29,6 +30,12 @@ final class PeerRooms {
     private record Lead(long memoryBytes, long heapBytes, boolean canCatchUp, long heardNanos, boolean isSilent) {
         Lead silenced() {
             return new Lead(memoryBytes, heapBytes, canCatchUp, heardNanos, true);
+        }
+    }
+
+    private record Room(int node, boolean isOnHeap, long bytes) {
+        static Room lesser(int node, long memoryBytes, long heapBytes) {
+            return new Room(node, heapBytes < memoryBytes, Math.min(memoryBytes, heapBytes));
         }
     }
 
@@ -80,15 +87,26 @@ final class PeerRooms {
 
     /// The least room at this node and at `nodes`.
     long leastBytes(List<Integer> nodes) {
-        long memoryLead = 0;
-        long heapLead = 0;
+        return tightest(nodes).bytes;
+    }
+
+    /// Names what has the least room at this node and at `nodes`.
+    String shortage(int self, List<Integer> nodes) {
+        Room least = tightest(nodes);
+        String where = "node " + (least.node == SELF ? self : least.node) + " has room for " + Math.max(0, least.bytes) + " more bytes ";
+        return least.isOnHeap ? where + "on its Java heap; remove data, or start it with more -Xmx"
+                : where + "in the half of its memory that replicated structures may fill; remove data, or start it with more --memory";
+    }
+
+    private Room tightest(List<Integer> nodes) {
+        long memoryBytes = memoryRoom.getAsLong();
+        long heapBytes = heapRoom.getAsLong();
+        Room least = Room.lesser(SELF, memoryBytes, heapBytes);
         for (int node : nodes) {
             Lead lead = byNode.get(node);
-            if (lead != null) {
-                memoryLead = Math.min(memoryLead, lead.memoryBytes);
-                heapLead = Math.min(heapLead, lead.heapBytes);
-            }
+            Room other = lead == null ? least : Room.lesser(node, memoryBytes + lead.memoryBytes, heapBytes + lead.heapBytes);
+            least = other.bytes < least.bytes ? other : least;
         }
-        return Math.min(memoryRoom.getAsLong() + memoryLead, heapRoom.getAsLong() + heapLead);
+        return least;
     }
 }

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -100,6 +101,24 @@ final class ReplicaQuotas {
         long now = count(principal);
         own.set(now + more);
         return now + more > limit;
+    }
+
+    /// Says so if the principal's quota of memory has no room for `bytes`, or for a new structure.
+    Optional<String> shortageOfMemory(String principal, boolean isForStructure, int bytes) {
+        long limit = quotaOf(principal).memoryBytes();
+        long usedBytes = limit == Quota.UNLIMITED.memoryBytes() ? 0 : count(principal);
+        return usedBytes + (isForStructure ? STRUCTURE_BYTES : bytes) <= limit ? Optional.empty()
+                : Optional.of("'" + principal + "' has " + usedBytes + " bytes in replicated structures, and a quota of " + limit
+                        + "; remove data, or raise the quota in the policy");
+    }
+
+    /// Names the one of the two limits on held locks to which the principal is nearer.
+    String shortageOfLocks(String principal, LockTable locks) {
+        long own = locks.rows().filter(row -> row.principal().equals(principal)).count();
+        int limit = quotaOf(principal).leases();
+        return limit - own <= LockTable.HOLDS_MAX - locks.rows().count()
+                ? "'" + principal + "' holds as many locks as its quota of " + limit + " leases allows; release some"
+                : "the cluster has its limit of " + LockTable.HOLDS_MAX + " held locks; release some";
     }
 
     private static boolean mayStore(Operation operation) {

@@ -10,10 +10,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
-import io.leasehold.lease.NodeUnavailableException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.Link;
@@ -58,13 +55,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -73,19 +67,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A memory node with its data directory, its groups and the thread that keeps them. Thread-safe.
+/// Puts a memory node together with its data directory, its groups and their `Keeper`, and closes them. Thread-safe.
 /// @hidden
 @InternalApi
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
-    private static final Duration ROUND = Duration.ofMillis(100);
-    /// They take a minute if each times out.
-    private static final int OWN_ATTEMPTS_MAX = 12;
-    private static final Duration IDLE_ROUND = Duration.ofSeconds(5);
-    private static final Duration STARTING_ROUND = Duration.ofMillis(10);
-    private static final int ROUNDS_PER_POLL = 5;
-    private static final Duration KEEPER_TIMEOUT = Duration.ofSeconds(3);
     /// The longest that closing waits, as for a thread that hangs in a policy.
     private static final int CLOSE_SECONDS_MAX = 60;
 
@@ -107,15 +94,14 @@ public final class ReplicationNode implements DurableNode {
     private final ObjectHost objects;
     private final ReplicaAccessPolicy guard;
     private final ReplicaQuotas quotas;
+    private final PeerRooms rooms;
     private final ReplicationProvider provider;
     private final MemoryNode node;
     /// What has been opened, the last first.
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
-    /// One may be opened at any time, and the last hand-over still needs it.
-    private final Queue<Session> sessions = new ConcurrentLinkedQueue<>();
+    private final OwnSessions sessions;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private volatile boolean areSessionsClosed;
     private volatile @Nullable Tables tables;
     private volatile @Nullable Peers peers;
     private volatile @Nullable ClusterBootstrap admission;
@@ -190,6 +176,11 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
+        public String shortageAt(List<Integer> nodes) {
+            return rooms.shortage(options.node(), nodes);
+        }
+
+        @Override
         public Duration lockGrace() {
             return Duration.ofNanos(graceEndNanos - options.clock().getAsLong());
         }
@@ -216,15 +207,15 @@ public final class ReplicationNode implements DurableNode {
         guard = new ReplicaAccessPolicy(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
                 tls.authenticates());
         quotas = new ReplicaQuotas(guard, () -> groups, options.clock());
+        rooms = new PeerRooms(this::roomBytes, Budget.OF_PROCESS::storedRoom, options.clock());
         provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(provenance::close);
         closers.push(node::close);
-        closers.push(() -> {
-            areSessionsClosed = true;
-            sessions.forEach(Session::close);
-        });
+        sessions = new OwnSessions(node.address(), options.device(), tls);
+        // The last hand-over still needs them.
+        closers.push(sessions::close);
     }
 
     /// As [DurableNode#start].
@@ -263,13 +254,13 @@ public final class ReplicationNode implements DurableNode {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The action cannot fail.
     private void open(List<String> members) {
-        Session applier = connect(guard.applier());
-        NamedMemory _ = askOwnNode(() -> applier.openOrCreate(Request.TARGET, Long.BYTES));
+        Session applier = sessions.connect(guard.applier());
+        NamedMemory _ = sessions.insist(() -> applier.openOrCreate(Request.TARGET, Long.BYTES));
         Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
         Tables memory = new Tables(applier, node.ledger().payer(""), pacing, random, this::requireFit, this::requireHeap);
         tables = memory;
         // Only the members that take no stream need it.
-        Supplier<Session> own = Suppliers.memoize(() -> connect(AccessPolicy.NODE_PRINCIPAL));
+        Supplier<Session> own = Suppliers.memoize(() -> sessions.connect(AccessPolicy.NODE_PRINCIPAL));
         int self = options.node();
         List<Integer> listed = members.isEmpty() ? List.of(self) : IntStream.range(0, members.size()).boxed().toList();
         OutgoingStreams streams = new OutgoingStreams(self, provider::serveMember, options.device(), tls,
@@ -279,8 +270,6 @@ public final class ReplicationNode implements DurableNode {
                 number -> own.get().companion(members.get(number))), streams, options.clock());
         peers = others;
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
-        Budget budget = node.ledger().budget();
-        PeerRooms rooms = new PeerRooms(this::roomBytes, budget::storedRoom, options.clock());
         PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, options.clock());
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
@@ -296,15 +285,16 @@ public final class ReplicationNode implements DurableNode {
                 activity, this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
-        node.setReplicaSignals(new MemberSignals(watchdog, footprint, memory, quotas, data.root(), rooms, budget, tokens,
+        node.setReplicaSignals(new MemberSignals(watchdog, footprint, memory, quotas, data.root(), rooms, Budget.OF_PROCESS, tokens,
                 () -> Optional.ofNullable(groups)));
         data.migrate(admission::requireNoOldMember);
         BooleanSupplier admit = admitting(admission, applier, witnesses);
         if (admit.getAsBoolean() && data.identity().hasJoined()) {
             Groups _ = startGroups(others, surroundings);
         }
-        Thread keeper = Threads.daemon("leasehold-keeper-" + self)
-                .start(() -> keep(admission, admit, neighbours, client, streams, surroundings));
+        Keeper keeper = new Keeper(data, admission, client, health, activity, stopping);
+        keeper.start(admit, () -> Objects.requireNonNullElseGet(groups, () -> startGroups(others, surroundings)),
+                new Keeper.Duties(new Announcer(node), tokens, witnesses, neighbours, streams), this::closeInBackground, this::fail);
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {
             // A group has failed while others were loading, so closing has missed the groups.
@@ -318,8 +308,7 @@ public final class ReplicationNode implements DurableNode {
     }
 
     private BooleanSupplier admitting(ClusterBootstrap admission, Session own, Witnesses witnesses) {
-        AddressProbe probe = new AddressProbe(own, data, address -> Session.connect(address, sessionOf(AccessPolicy.NODE_PRINCIPAL), tls),
-                timeouts.stall(), options.clock());
+        AddressProbe probe = new AddressProbe(own, data, sessions::connectAsMember, timeouts.stall(), options.clock());
         if (relocation.mayHaveTwin()) {
             // Not each host reaches itself at the address that others dial, so the start does not wait for this.
             Threads.upkeep("leasehold-admission").start(() -> {
@@ -344,77 +333,6 @@ public final class ReplicationNode implements DurableNode {
         groups = all;
         all.start();
         return all;
-    }
-
-    private SessionOptions sessionOf(String principal) {
-        return SessionOptions.defaults().withDevice(options.device().withAddress(options.device().host(), 0)).withPrincipal(principal)
-                .withSpareQueuePairs(1);
-    }
-
-    private Session connect(String principal) {
-        Session session = askOwnNode(() -> Session.connect(node.address(), sessionOf(principal), tls));
-        sessions.add(session);
-        if (areSessionsClosed) {
-            session.close();
-        }
-        return session;
-    }
-
-    /// The node is in this process, so a timeout only says that the machine is busy. To give up would add a restart to its load.
-    private <T> T askOwnNode(Supplier<T> repeatable) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return repeatable.get();
-            } catch (NodeUnavailableException | OutcomeUnknownException e) {
-                if (attempt == OWN_ATTEMPTS_MAX || areSessionsClosed) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    private void keep(ClusterBootstrap admission, BooleanSupplier admit, PeerMonitor neighbours, ClusterClient client,
-            OutgoingStreams streams, GroupContext surroundings) {
-        try {
-            Announcer announcer = new Announcer(node);
-            while (!admit.getAsBoolean()) {
-                if (stopping.await(ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
-                    return;
-                }
-            }
-            while (!data.identity().hasJoined()) {
-                admission.tryJoin();
-                if (!data.identity().hasJoined() && stopping.await(ROUND.toMillis(), TimeUnit.MILLISECONDS)) {
-                    return;
-                }
-            }
-            Groups all = Objects.requireNonNullElseGet(groups, () -> startGroups(client.peers(), surroundings));
-            GroupReconciler keeper = new GroupReconciler(data, all, admission, neighbours, client, health);
-            boolean isIdle = false;
-            for (long round = 0; keeper.round(); round++) {
-                tokens.round(all);
-                announcer.announce(client.peers().layout());
-                boolean isPoll = isIdle || round % ROUNDS_PER_POLL == 0;
-                Objects.requireNonNull(witnesses).round(all, isPoll);
-                if (isPoll) {
-                    neighbours.poll(!all.where(structures -> !structures.objects().isEmpty()).isEmpty());
-                    streams.closeUnused();
-                }
-                if (neighbours.missesAny()) {
-                    activity.note();
-                }
-                isIdle = activity.rest(IDLE_ROUND);
-                // Clients wait for the first rounds.
-                if (stopping.await((round < ROUND.toMillis() ? STARTING_ROUND : ROUND).toMillis(), TimeUnit.MILLISECONDS)) {
-                    return;
-                }
-            }
-            LOG.log(Level.INFO, "node {0} has been removed from its cluster, and stops; its data directory is of no more use",
-                    String.valueOf(options.node()));
-            closeInBackground();
-        } catch (InterruptedException | RuntimeException | Error e) {
-            fail(e);
-        }
     }
 
     private boolean isControlThreadResponding() {
@@ -477,14 +395,9 @@ public final class ReplicationNode implements DurableNode {
         Threads.daemon("leasehold-node-stop").start(this::close);
     }
 
-    private void stop(Thread keeper, PeerMonitor neighbours) {
-        Uninterruptibles.joinUninterruptibly(keeper, KEEPER_TIMEOUT);
-        Tables memory = tables;
-        if (keeper.isAlive() && memory != null) {
-            // It may be loading a replica for which the node has no room.
-            memory.close();
-        }
-        Uninterruptibles.joinUninterruptibly(keeper);
+    private void stop(Keeper keeper, PeerMonitor neighbours) {
+        // It may be loading a replica for which the node has no room.
+        keeper.join(Objects.requireNonNull(tables)::close);
         Groups all = groups;
         if (all != null) {
             if (failure == null) {

@@ -32,6 +32,7 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -85,6 +86,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         Duration lockGrace();
 
         TokenFloor tokens();
+
+        /// See [PeerRooms#shortage].
+        String shortageAt(List<Integer> nodes);
 
         Budget budget();
     }
@@ -186,6 +190,11 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (request.body() instanceof Request.Types) {
             return now(new NodeAnswer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
         }
+        if (all != null && request.body() instanceof Request.Shortage asked) {
+            // Counting a quota asks the policy about all structures.
+            return CompletableFuture.supplyAsync(() -> new Response(0, new NodeAnswer.Data(
+                    shortage(call.principal(), request.group(), asked, all.catalogue()).getBytes(StandardCharsets.UTF_8))), raftThreads);
+        }
         if (all != null && request.body() instanceof Request.Raft raft) {
             guard.check(call.principal(), ReplicaAccessPolicy.RAFT, true);
             return call.mayBlock() ? receive(all, request, raft)
@@ -203,6 +212,16 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         }
         return request.group() == Place.CATALOGUE.group() ? onCatalogue(call, request, proposer, all)
                 : onStructure(call, request, proposer, all.catalogue());
+    }
+
+    private String shortage(String principal, int group, Request.Shortage asked, CatalogueState catalogue) {
+        if (asked.isOfLocks()) {
+            return quotas.shortageOfLocks(principal, catalogue.locks());
+        }
+        boolean isForStructure = group == Place.CATALOGUE.group();
+        return quotas.shortageOfMemory(principal, isForStructure, asked.bytes()).orElseGet(() -> isForStructure
+                ? "the leader of the catalogue has no room for another structure on its Java heap; remove data, or start it with more -Xmx"
+                : host.shortageAt(catalogue.layout().holders(group)));
     }
 
     private CompletableFuture<Response> receive(Groups all, Request request, Request.Raft raft) {
@@ -281,7 +300,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Query query -> query.slot();
             case Request.Events events -> events.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
-                    Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _ ->
+                    Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _, Request.Shortage _ ->
                 throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);

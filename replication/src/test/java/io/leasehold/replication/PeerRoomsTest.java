@@ -46,4 +46,15 @@ final class PeerRoomsTest {
         ownBytes = 4 * GIBIBYTE;
         assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
     }
+
+    @Test
+    void aRefusalNamesTheNodeAndTheMemoryWithTheLeastRoom() {
+        PeerRooms others = new PeerRooms(() -> 500, () -> 900, () -> 0);
+        others.note(1, 700, OptionalLong.of(30), 0);
+        others.note(2, 20, OptionalLong.of(900), 0);
+
+        assertThat(others.shortage(7, List.of(7))).contains("node 7 has room for 500 ", "--memory");
+        assertThat(others.shortage(7, List.of(7, 1))).contains("node 1 has room for 30 ", "-Xmx");
+        assertThat(others.shortage(7, List.of(7, 1, 2))).contains("node 2 has room for 20 ", "--memory");
+    }
 }

@@ -85,6 +85,8 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
     void aCheckupHasTheRecordedBytes() {
         assertThat(new Request(6, 7, new Request.Checkup()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "09");
         assertThat(new Request(6, 7, new Request.HeapRoom()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "14");
+        assertThat(new Request(6, 7, new Request.Shortage(true, 9)).encode()).asHexString()
+                .isEqualTo("01000000000000000600000007" + "15" + "01" + "00000009");
         NodeAnswer.Health health = new NodeAnswer.Health(List.of("t"), true, 1, 2, 3);
         byte[] bytes = new Response(7, health).encode();
         assertThat(bytes).asHexString().isEqualTo("0000000000000007" + "18" + "000000010000000174" + "01" + "0000000000000001" + "00000002"

@@ -102,20 +102,24 @@ public final class Witnesses implements VoteGuard {
 
     /// Takes one of the keeper's rounds.
     ///
-    /// @param isPoll whether to ask the other members in any case
     /// @throws UncheckedIOException if the node must stop
-    public void round(Groups groups, boolean isPoll) {
+    public void round(Groups groups) {
         throwIfRefused();
         if (provenance.isRecovering()) {
             recovery.round(logs(), groups.catalogue().layout(), peers.holders(CATALOGUE));
         }
-        if (isPoll || !recovery.awaited().isEmpty()) {
+        if (!recovery.awaited().isEmpty()) {
             askAll(timeout);
         }
         if (clock.getAsLong() - savedNanos >= SAVE_NANOS && saving.isDone()) {
             savedNanos = clock.getAsLong();
             saving = CompletableFuture.runAsync(provenance::trySave, Threads.upkeep("leasehold-witness")::start);
         }
+    }
+
+    /// Exchanges introductions with a member that has just responded to a poll.
+    public void poll(int node) {
+        ask(node, timeout);
     }
 
     private void throwIfRefused() {

@@ -265,6 +265,7 @@ public final class ClusterClient {
         return switch (answer) {
             case NodeAnswer.Missing(String detail) -> throw NoSuchNameException.of(deadline.what() + ": " + detail, null);
             case NodeAnswer.Invalid(String detail) -> throw new IllegalArgumentException(detail);
+            case NodeAnswer.Full(String cause) when !cause.isEmpty() -> throw CapacityException.of(deadline.what() + ": " + cause);
             case NodeAnswer.Full _ -> throw CapacityException.of(deadline.what()
                     + ": replicated structures may fill half of a node's memory,"
                     + " and a node that holds this one has reached that, or has no room on its Java heap, or the principal is at its"

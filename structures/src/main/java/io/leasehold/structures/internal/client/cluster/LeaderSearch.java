@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -39,6 +40,7 @@ final class LeaderSearch {
     private static final long PAUSE_MAX_NANOS = 40_000_000;
     private static final int ROUNDS_PER_LAYOUT = 8;
     private static final int CAUSES_MAX = 5;
+    private static final Duration CAUSE_TIMEOUT = Duration.ofNanos(ClusterClient.ATTEMPT_NANOS);
     /// A caller that does not wait through an outage still gets time to connect.
     private static final long IMPATIENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -113,6 +115,9 @@ final class LeaderSearch {
                         isInDoubt |= isLogged;
                         suspension = "node " + node + " has suspended it, because " + reason;
                     }
+                    case NodeAnswer.Full _ -> {
+                        return new Response(response.timeMicros(), askForCause(body, request.length), response.position());
+                    }
                     default -> {
                         return response;
                     }
@@ -133,6 +138,17 @@ final class LeaderSearch {
             node = next(hint);
         }
         return new Response(0, NodeAnswer.Missing.GONE);
+    }
+
+    /// The refusal stands, whatever becomes of this question.
+    private NodeAnswer.Full askForCause(Request.Body refused, int bytes) {
+        byte[] question = new Request(peers.cluster(), group, new Request.Shortage(refused instanceof Request.OnLocks, bytes)).encode();
+        try {
+            return peers.call(node, question, CAUSE_TIMEOUT).answer() instanceof NodeAnswer.Data(byte[] text)
+                    ? new NodeAnswer.Full(new String(text, StandardCharsets.UTF_8)) : new NodeAnswer.Full();
+        } catch (LeaseException | IllegalStateException _) {
+            return new NodeAnswer.Full();
+        }
     }
 
     /// The leader as the node knows it, or -1. A node without the group counts as leader, since only the request learns why it has none.

@@ -120,7 +120,7 @@ public final class ClusterLocks {
     NodeAnswer.Lock ask(LockRequest request, RetryDeadline deadline) {
         ClusterClient asker = client;
         ClusterClient.Reply reply = asker.ask(GROUP, new Request.OnLocks(request), deadline);
-        if (reply.response().answer() instanceof NodeAnswer.Full) {
+        if (reply.response().answer() instanceof NodeAnswer.Full(String cause) && cause.isEmpty()) {
             throw CapacityException.of(deadline.what() + ": the cluster holds as many locks as it can, or the principal as many as its"
                     + " quota of leases; release some");
         }

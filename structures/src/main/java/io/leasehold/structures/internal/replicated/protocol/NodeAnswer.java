@@ -35,7 +35,13 @@ public sealed interface NodeAnswer {
     }
 
     /// A replica has no room for the operation, which changed nothing.
-    record Full() implements NodeAnswer {
+    ///
+    /// @param cause not encoded; empty unless the client has learned it by [Request.Shortage]
+    record Full(String cause) implements NodeAnswer {
+
+        public Full() {
+            this("");
+        }
     }
 
     /// The operation makes no sense, and changed nothing.
