@@ -15,7 +15,22 @@ import java.util.stream.Collectors;
 /// What a durable node says of its replicas.
 ///
 /// @param failure why it says nothing of them; empty if it does
-record Replicas(int node, List<Members.Replica> all, String failure) {
+/// @param roomBytes how much more they may store, if it says so
+record Replicas(int node, List<Members.Replica> all, String failure, long roomBytes) {
+    /// Replicas take so many times what they store, the rest for overwritten values that clients may still read.
+    private static final int FOOTPRINT = 2;
+
+    Replicas(int node, List<Members.Replica> all, String failure) {
+        this(node, all, failure, 0);
+    }
+
+    /// The unallocated memory of a node, without what its replicas need beside their data.
+    static long freeBytes(Look look, NodeReport report, Map<String, Replicas> durable) {
+        Replicas own = durable.get(look.address());
+        long unallocatedBytes = report.memory().freeBytes();
+        return own == null || !own.failure.isEmpty() ? unallocatedBytes : Math.clamp(FOOTPRINT * own.roomBytes, 0, unallocatedBytes);
+    }
+
     /// Asks each durable node about its own cluster, since the nodes need not be of the same one. They are asked at the same time, so a
     /// silent member costs only one timeout.
     ///
@@ -44,7 +59,7 @@ record Replicas(int node, List<Members.Replica> all, String failure) {
     }
 
     static Replicas of(Members.Member member) {
-        return new Replicas(member.node(), member.replicas(), member.isResponding() ? "" : "it does not respond");
+        return new Replicas(member.node(), member.replicas(), member.isResponding() ? "" : "it does not respond", member.roomBytes());
     }
 
     /// A row for each replica, by group. The replicas of a group may disagree about its leader and term, so each has its own say.

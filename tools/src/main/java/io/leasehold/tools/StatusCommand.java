@@ -22,6 +22,7 @@ import picocli.CommandLine.Spec;
             "  NAMED       memory of locks, arenas and other named allocations",
             "  STRUCTURES  memory of maps, caches, queues and counters",
             "  QUARANTINE  the part of that which is freed, and waits for leases to end",
+            "  FREE        unallocated memory, without what replicas need beside their data",
             "  RKEYS       the remote access keys that leases use", "  PROTECTION  whether memory windows or regions enforce the leases"})
 final class StatusCommand implements Callable<Integer> {
     @Mixin
@@ -42,7 +43,7 @@ final class StatusCommand implements Callable<Integer> {
             if (json) {
                 out.println(Json.of(looks, durable, System.currentTimeMillis()));
             } else {
-                table(looks).lines().forEach(out::println);
+                table(looks, durable).lines().forEach(out::println);
                 if (!durable.isEmpty()) {
                     out.println();
                     Replicas.table(durable.values()).lines().forEach(out::println);
@@ -54,7 +55,7 @@ final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private static Table table(List<Look> looks) {
+    private static Table table(List<Look> looks, Map<String, Replicas> durable) {
         Table table = new Table("ADDRESS", "NODE", "EPOCH", "UP", "MEMORY", "TEMPORARY", "NAMED", "STRUCTURES", "QUARANTINE", "FREE",
                 "SESSIONS", "LEASES", "RKEYS", "PROTECTION");
         for (Look look : looks) {
@@ -68,7 +69,7 @@ final class StatusCommand implements Callable<Integer> {
                         Quantity.time(report.uptimeNanos()), Quantity.bytes(memory.totalBytes()),
                         Quantity.bytes(memory.sessionBytes()), Quantity.bytes(memory.namedBytes()),
                         Quantity.bytes(memory.heapBytes()), Quantity.bytes(memory.quarantinedBytes()),
-                        Quantity.bytes(memory.freeBytes()), (inUse.sessions() - 1) + "/" + inUse.sessionsMax(),
+                        Quantity.bytes(Replicas.freeBytes(look, report, durable)), (inUse.sessions() - 1) + "/" + inUse.sessionsMax(),
                         inUse.leases() + "/" + inUse.leasesMax(), Quantity.count(inUse.keys()),
                         report.backing().name().toLowerCase(java.util.Locale.ROOT) + "s"));
             }

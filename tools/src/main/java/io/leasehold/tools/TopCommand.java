@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,19 +47,19 @@ final class TopCommand implements Callable<Integer> {
                     out.println(Json.of(now, System.currentTimeMillis()));
                 } else {
                     out.print(isTerminal ? CLEAR : "");
-                    screen(before, now, seconds).forEach(out::println);
+                    screen(before, now, Replicas.of(now, watch.durable()), seconds).forEach(out::println);
                 }
                 out.flush();
             });
         }
     }
 
-    static List<String> screen(List<Look> before, List<Look> now, double seconds) {
+    static List<String> screen(List<Look> before, List<Look> now, Map<String, Replicas> durable, double seconds) {
         long answering = now.stream().filter(look -> look.report() != null).count();
         List<String> lines = new ArrayList<>();
         lines.add(String.format(Locale.ROOT, "%d of %d nodes respond; rates per second, over %.1f s", answering, now.size(), seconds));
         lines.add("");
-        lines.addAll(nodes(before, now, seconds).lines());
+        lines.addAll(nodes(before, now, durable, seconds).lines());
         if (now.stream().anyMatch(look -> !look.latencies().isEmpty())) {
             lines.add("");
             lines.add("microseconds from here, p50 / p99");
@@ -67,7 +68,7 @@ final class TopCommand implements Callable<Integer> {
         return lines;
     }
 
-    private static Table nodes(List<Look> before, List<Look> now, double seconds) {
+    private static Table nodes(List<Look> before, List<Look> now, Map<String, Replicas> durable, double seconds) {
         Table table = new Table("ADDRESS", "UP", "USED", "QUARANTINE", "FREE", "SESSIONS", "LEASES", "GRANTS", "RENEWALS", "EXPIRIES",
                 "ENDS", "CONFLICTS", "REFUSALS", "RECOVERIES");
         for (int i = 0; i < now.size(); i++) {
@@ -78,7 +79,7 @@ final class TopCommand implements Callable<Integer> {
             }
             Activity done = now.get(i).activitySince(before.get(i));
             table.row(List.of(now.get(i).address(), Quantity.time(report.uptimeNanos()), Quantity.bytes(report.memory().usedBytes()),
-                    Quantity.bytes(report.memory().quarantinedBytes()), Quantity.bytes(report.memory().freeBytes()),
+                    Quantity.bytes(report.memory().quarantinedBytes()), Quantity.bytes(Replicas.freeBytes(now.get(i), report, durable)),
                     Quantity.count(report.inUse().sessions() - 1), Quantity.count(report.inUse().leases()),
                     Quantity.rate(done.grants(), seconds), Quantity.rate(done.extensions(), seconds),
                     Quantity.rate(done.expiries(), seconds), Quantity.rate(done.ends(), seconds),
