@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.testsupport.Jvm;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
@@ -26,5 +27,13 @@ final class ImageTest {
 
         assertThat(new String(node.getInputStream().readAllBytes(), UTF_8)).contains("status at http");
         assertThat(node.waitFor()).isZero();
+    }
+
+    /// `verification/kubernetes.sh` shows with the real controllers that a rollout needs each of these to keep a majority.
+    @Test
+    void theManifestLeavesRolloutsToTheDisruptionBudget() throws IOException {
+        assertThat(Files.readString(Path.of("container/kubernetes.yaml")))
+                .contains("updateStrategy: {type: OnDelete", "kind: PodDisruptionBudget", "maxUnavailable: 1")
+                .containsPattern("readinessProbe:\\s+httpGet: \\{path: /health");
     }
 }

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Directories are copied while members of 0.4.0 run.
-@Tag("long")
 @Timeout(600)
 final class CopiesBesideReleaseTest {
     @TempDir
@@ -49,6 +48,7 @@ final class CopiesBesideReleaseTest {
     }
 
     @Test
+    @Tag("long")
     void anUpgradedMemberRecoversFromARewind_andItsUpgradeCanBeUndone() throws IOException {
         try (TestCluster cluster = Version.startDurable(List.of(V0_4_0, V0_4_0, CURRENT), root)) {
             Leasehold client = cluster.connect();
