@@ -30,11 +30,11 @@ groups:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
           description: "Find the data with `leasehold info`, or raise -Xmx."
       - alert: LeaseholdBackpressure
-        expr: leasehold_node_limit_usage_ratio{limit="call_buffers"} > 0.8
+        expr: leasehold_node_limit_usage_ratio{limit=~"call.*"} > 0.8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
-          description: "Send fewer long values at once, or raise -Xmx."
+          description: "Send fewer calls or long values at once. For call_buffers, raising -Xmx helps too."
       - alert: LeaseholdDiskLow
         expr: leasehold_node_limit_usage_ratio{limit="disk"} > 0.8
         labels: {severity: warning}
@@ -42,7 +42,7 @@ groups:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."
           description: "Enlarge the volume. A member stops when it cannot write."
       - alert: LeaseholdSessionsLow
-        expr: leasehold_node_limit_usage_ratio{limit=~"sessions|descriptors|threads"} > 0.8
+        expr: leasehold_node_limit_usage_ratio{limit=~"sessions|descriptors|threads|locked_memory"} > 0.8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit {{ $labels.limit }}."

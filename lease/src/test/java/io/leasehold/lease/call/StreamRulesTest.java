@@ -7,12 +7,16 @@ import static io.leasehold.lease.call.CallFixture.failureOf;
 import static io.leasehold.lease.call.ScriptedProvider.READING;
 import static io.leasehold.lease.call.ScriptedProvider.SWAPPING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RawClient;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
@@ -29,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -148,5 +153,22 @@ final class StreamRulesTest {
         }
         fixture.nextHeld().complete(PING);
         assertThat(honest.join()).isEqualTo(PING);
+    }
+
+    @Test
+    void gaugesShowHowNearASessionIsToItsLimitOnCalls() {
+        CompletableFuture<Object> anyEnd = CompletableFuture
+                .anyOf(Stream.generate(() -> fixture.query(HOLD)).limit(Caller.CALLS_MAX).toArray(CompletableFuture<?>[]::new));
+        Await.until(LONG, "the node holds them all", () -> fixture.held.size() == Caller.CALLS_MAX);
+        assertThatThrownBy(() -> fixture.caller.callAndWait(READING, PING, false, LONG)).isInstanceOf(CapacityException.class);
+        assertThat(fixture.node.limits()).contains(new LimitUsage(Limit.CALLS, Caller.CALLS_MAX, Caller.CALLS_MAX));
+
+        fixture.nextHeld().complete(PING);
+        assertThat(anyEnd.join()).isEqualTo(PING);
+        fixture.script(_ -> fixture.hold());
+        CompletableFuture<byte[]> upload = fixture.query(new byte[1 << 20]);
+        Await.until(LONG, "the node holds the long one", () -> upload.isDone() || fixture.held.size() == Caller.CALLS_MAX);
+        assertThat(upload).isNotDone();
+        assertThat(fixture.node.limits()).contains(new LimitUsage(Limit.CALL_BYTES, 1 << 20, Caller.BUFFERED_BYTES_MAX));
     }
 }

@@ -2,14 +2,18 @@ package io.leasehold.tools.monitor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeMonitor;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Placement;
 import io.leasehold.lease.PolicyFile;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
 import io.leasehold.structures.Codec;
@@ -28,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +51,11 @@ final class SignalsTest {
     }
 
     private static String get(NodeMonitor monitor, String path) {
-        try (Socket socket = new Socket(monitor.address().getAddress(), monitor.address().getPort())) {
+        return get(monitor.address().getPort(), path);
+    }
+
+    private static String get(int port, String path) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.getOutputStream().write(("GET " + path + " HTTP/1.0\r\n\r\n").getBytes(UTF_8));
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         } catch (IOException e) {
@@ -60,20 +69,37 @@ final class SignalsTest {
 
     /// The greatest value of the series with a label.
     private static double metric(NodeMonitor monitor, String label, String value) {
-        return get(monitor, "/metrics").lines().filter(line -> line.contains(label + "=\"" + value + '"'))
+        return metric(monitor.address().getPort(), label, value);
+    }
+
+    private static double metric(int port, String label, String value) {
+        return get(port, "/metrics").lines().filter(line -> line.contains(label + "=\"" + value + '"'))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ')))).max().orElse(0);
     }
 
     /// Repeats `step` until the node refuses it. The gauge must have crossed the alerts' threshold while a step still succeeded.
-    private static void assertWarnsFirst(NodeMonitor monitor, String limit, IntConsumer step) {
+    ///
+    /// @return the message of the refusal
+    private static String assertWarnsFirst(NodeMonitor monitor, String limit, IntConsumer step) {
+        return assertWarnsFirst(monitor.address().getPort(), limit, CapacityException.class, step);
+    }
+
+    private static String assertWarnsFirst(int port, String limit, Class<? extends LeaseException> type, IntConsumer step) {
         List<Double> beforeSuccess = new ArrayList<>();
-        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(i -> {
-            double usage = metric(monitor, "limit", limit);
+        Throwable refusal = catchThrowable(() -> IntStream.range(0, 200).forEach(i -> {
+            double usage = metric(port, "limit", limit);
             step.accept(i);
             beforeSuccess.add(usage);
-        })).as(limit).isInstanceOf(CapacityException.class);
+        }));
+        assertThat(refusal).as(limit).isInstanceOf(type);
         assertThat(beforeSuccess.getFirst()).as(limit).isLessThan(WARNING);
         assertThat(beforeSuccess.getLast()).as(limit).isGreaterThan(WARNING);
+        return refusal.getMessage();
+    }
+
+    /// A step of many, for a limit that is far away.
+    private static IntConsumer times(int count, IntConsumer each) {
+        return step -> IntStream.range(step * count, (step + 1) * count).forEach(each);
     }
 
     @Test
@@ -111,10 +137,13 @@ final class SignalsTest {
             awaitReady(monitor);
             Leasehold shop = cluster.client(cluster.list(), builder -> builder.principal("shop"));
             var own = shop.map("own", Codec.INT, Codec.BYTES).replicas(1).open();
-            assertWarnsFirst(monitor, "quota_replica_memory", key -> own.put(key, new byte[50_000]));
-            assertWarnsFirst(monitor, "quota_locks", i -> assertThat(shop.lock("lock" + i).tryLock()).isTrue());
+            assertThat(assertWarnsFirst(monitor, "quota_replica_memory", key -> own.put(key, new byte[50_000])))
+                    .contains("'shop' has", "quota of 1048576").doesNotContain("--memory", "-Xmx");
+            assertThat(assertWarnsFirst(monitor, "quota_locks", i -> assertThat(shop.lock("lock" + i).tryLock()).isTrue()))
+                    .contains("quota of 12 leases").doesNotContain("cluster");
             var map = cluster.connect().map("orders", Codec.INT, Codec.BYTES).replicas(1).open();
-            assertWarnsFirst(monitor, "replica_memory", key -> map.put(key, new byte[200_000]));
+            assertThat(assertWarnsFirst(monitor, "replica_memory", key -> map.put(key, new byte[200_000])))
+                    .contains("node 0 has room for", "--memory").doesNotContain("quota", "-Xmx");
 
             assertThat(metric(monitor, "area", "free")).isLessThan(0.1 * (16 << 20));
             assertThat(metric(monitor, "area", "reserved")).isGreaterThan(0.25 * (16 << 20));
@@ -149,6 +178,55 @@ final class SignalsTest {
             assertWarnsFirst(monitor, "work_queue", _ -> jobs.add(new byte[512 << 10]));
             Session other = cluster.session("other");
             assertWarnsFirst(monitor, "memory", _ -> other.allocate(512 << 10));
+        }
+    }
+
+    @Test
+    void aNodeWarnsBeforeItsTablesAndPoolsAreFull() {
+        try (TestCluster cluster = TestCluster.inMemory(1).options(usual -> usual.withLimits(16, 30, 20))
+                .settings(usual -> usual.pool("pages", 4096, 20 * 4096)).startAll(); NodeMonitor monitor = monitor(cluster.node(0))) {
+            Session first = cluster.session("first");
+            Session second = cluster.session("second");
+            RemoteAddress own = first.allocate(64);
+            RemoteAddress other = second.allocate(64);
+            assertWarnsFirst(monitor, "session_leases", _ -> first.acquireRead(own, 64, TestCluster.LONG));
+            assertWarnsFirst(monitor, "leases", _ -> second.acquireRead(other, 64, TestCluster.LONG));
+            assertWarnsFirst(monitor, "pool", _ -> first.allocate(4096, Placement.anywhere(), "pages"));
+            assertWarnsFirst(monitor, "sessions", _ -> cluster.session("further"));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void aNodeWarnsBeforeItHasAllItsNamesOrAllocations() {
+        try (TestCluster cluster = TestCluster.inMemory(1).startAll(); NodeMonitor monitor = monitor(cluster.node(0))) {
+            Session session = cluster.session("shop");
+            assertWarnsFirst(monitor, "session_allocations", times(4000, _ -> session.allocate(64)));
+            assertWarnsFirst(monitor, "names", times(4000, i -> session.openOrCreate("name" + i, 64)));
+        }
+    }
+
+    @Test
+    void aNodeWarnsBeforeAQuotaOfNamesOrJobsIsUsedUp() throws IOException {
+        try (TestCluster cluster = withQuotas(TestCluster.inMemory(1)); NodeMonitor monitor = monitor(cluster.node(0))) {
+            Leasehold shop = cluster.client(cluster.list(), builder -> builder.principal("shop"));
+            var jobs = shop.workQueue("jobs", Codec.BYTES).open();
+            assertWarnsFirst(monitor, "quota_java_heap", _ -> jobs.add(new byte[50_000]));
+            shop.destroy("jobs");
+            assertWarnsFirst(monitor, "quota_names", times(200, i -> shop.session().openOrCreate("name" + i, 64)));
+        }
+    }
+
+    @Test
+    void aProcessWarnsBeforeItsHeapOrItsDescriptorsRunOut() {
+        try (TestCluster cluster = TestCluster.inMemory(1).memory(128 << 20).inProcesses("-Xmx96m").descriptors(200).monitored()
+                .over(Link.TCP).startAll()) {
+            int port = cluster.node(0).monitor().getPort();
+            var jobs = cluster.connect().workQueue("jobs", Codec.BYTES).open();
+            assertThat(assertWarnsFirst(port, "java_heap", CapacityException.class, times(10, _ -> jobs.add(new byte[100_000]))))
+                    .contains("Java heap");
+            assertThat(assertWarnsFirst(port, "descriptors", NodeUnavailableException.class, _ -> cluster.session("further")))
+                    .contains("file descriptors");
         }
     }
 }

@@ -100,7 +100,7 @@ public final class NodeControl implements ControlLoop.Turns {
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
                 new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), wallClock, loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, headroom, timerQueue, clock, closer);
-        limits = new NodeLimits(options, sessions, calls.delegations(), memory, ledger);
+        limits = new NodeLimits(options, sessions, calls, memory, ledger);
     }
 
     private void evict(Allocation space) {
@@ -226,7 +226,7 @@ public final class NodeControl implements ControlLoop.Turns {
 
     /// The caller's thread counts the descriptors, which may take long.
     public CompletableFuture<List<LimitUsage>> limits() {
-        List<LimitUsage> ofProcess = headroom.limits();
+        List<LimitUsage> ofProcess = Stream.concat(headroom.limits().stream(), fabric.lockedMemory().stream()).toList();
         return loop.ask(() -> Stream.concat(ofProcess.stream(), limits.measure(reports.report()).stream()).toList());
     }
 

@@ -7,7 +7,7 @@ import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.ledger.Purpose;
-import io.leasehold.lease.internal.node.call.Delegations;
+import io.leasehold.lease.internal.node.call.NodeCalls;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
@@ -20,13 +20,14 @@ import java.util.Map;
 import java.util.function.ToIntFunction;
 
 /// Measures the limits that the control thread enforces. Only that thread uses it.
-record NodeLimits(NodeOptions options, SessionTable sessions, Delegations delegations, MemoryDesk desk, Ledger ledger) {
+record NodeLimits(NodeOptions options, SessionTable sessions, NodeCalls calls, MemoryDesk desk, Ledger ledger) {
     List<LimitUsage> measure(NodeReport report) {
         Budget budget = ledger.budget();
         NodeMemory memory = desk.memory();
         Map<Account, Long> cached = desk.caches().evictableBytes();
         long returningBytes = report.memory().quarantinedBytes() + cached.values().stream().mapToLong(Long::longValue).sum();
         List<LimitUsage> all = new ArrayList<>(budget.limits());
+        all.addAll(calls.limits());
         all.add(new LimitUsage(Limit.MEMORY, memory.bytes() - memory.freeBytes() - returningBytes, memory.bytes()));
         memory.pools().values().forEach(pool -> all.add(pool.usage()));
         all.add(new LimitUsage(Limit.WORK_QUEUE, ledger.largestBytes(Purpose.JOBS), memory.bytes()));
@@ -36,7 +37,8 @@ record NodeLimits(NodeOptions options, SessionTable sessions, Delegations delega
         all.add(new LimitUsage(Limit.SESSION_LEASES, most(session -> session.row.inUse()), options.maxLeasesPerSession()));
         all.add(new LimitUsage(Limit.SESSION_ALLOCATIONS, most(session -> session.memory.size()), NodeSession.ALLOCATIONS_MAX));
         Multiset<Account> clients = HashMultiset.create();
-        sessions.all().stream().filter(session -> !delegations.isDelegate(session)).forEach(session -> clients.add(session.account));
+        sessions.all().stream().filter(session -> !calls.delegations().isDelegate(session))
+                .forEach(session -> clients.add(session.account));
         for (Account account : sessions.quotas().accounts()) {
             all.addAll(account.limits(clients.count(account), cached.getOrDefault(account, 0L), memory.bytes(), MemoryDesk.NAMES_MAX));
         }

@@ -92,6 +92,16 @@ public final class ProcessLimits {
         }
     }
 
+    /// What the registrations of the process count against that limit; 0 if it is unknown.
+    public long pinnedBytes() {
+        try {
+            long kibibytes = field("status", "VmPin:");
+            return kibibytes == Integer.MAX_VALUE ? 0 : kibibytes << 10;
+        } catch (IOException | NumberFormatException _) {
+            return 0;
+        }
+    }
+
     /// The capability counts only in the initial user namespace, which maps all users.
     private boolean mayLockAnything() throws IOException {
         String label = "CapEff:";

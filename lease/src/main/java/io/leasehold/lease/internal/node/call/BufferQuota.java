@@ -8,6 +8,7 @@ import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Charges the payloads that the node holds for one session. Not thread-safe.
 final class BufferQuota {
@@ -21,7 +22,7 @@ final class BufferQuota {
 
     private final Payer payer;
     private final Charge charge;
-    private int sessionBytes;
+    private final AtomicInteger sessionBytes = new AtomicInteger();
 
     /// What to [#release] for a payload.
     record Reservation(int payloadBytes, long chargedBytes) {
@@ -68,13 +69,18 @@ final class BufferQuota {
 
     private Reservation reserve(int payloadBytes, long chargedBytes) throws RefusedException {
         int countedBytes = payloadBytes <= EXEMPT_BYTES_MAX ? 0 : payloadBytes;
-        if (countedBytes > Caller.BUFFERED_BYTES_MAX - sessionBytes) {
+        if (countedBytes > Caller.BUFFERED_BYTES_MAX - sessionBytes.get()) {
             throw new RefusedException(Reason.OUT_OF_MEMORY, "a payload of " + payloadBytes + " bytes would exceed the limit of "
                     + Caller.BUFFERED_BYTES_MAX + " bytes that the node buffers for the calls of a session");
         }
-        sessionBytes += countedBytes;
+        sessionBytes.addAndGet(countedBytes);
         charge.add(chargedBytes);
         return new Reservation(countedBytes, chargedBytes);
+    }
+
+    /// Any thread may ask.
+    int sessionBytes() {
+        return sessionBytes.get();
     }
 
     /// Whether the session's principal has more than its share.
@@ -84,7 +90,7 @@ final class BufferQuota {
 
     void release(Reservation reserved) {
         if (reserved.chargedBytes > 0) {
-            sessionBytes -= reserved.payloadBytes;
+            sessionBytes.addAndGet(-reserved.payloadBytes);
             charge.add(-reserved.chargedBytes);
         }
     }

@@ -21,8 +21,11 @@ import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
@@ -89,6 +92,12 @@ final class CallDispatcher {
     /// Whether a call waits for a permit, or for the client to read.
     boolean isBusy() {
         return !waiting.isEmpty() || !outbox.isEmpty();
+    }
+
+    /// Any thread may ask, and may get the number of calls from a moment ago.
+    List<LimitUsage> limits() {
+        return List.of(new LimitUsage(Limit.CALLS, calls.size(), Caller.CALLS_MAX),
+                new LimitUsage(Limit.CALL_BYTES, quota.sessionBytes(), Caller.BUFFERED_BYTES_MAX));
     }
 
     Outbox outbox() {

@@ -2,9 +2,11 @@ package io.leasehold.lease.internal.node.call;
 
 import io.leasehold.lease.internal.call.CallConnection;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -107,5 +109,10 @@ final class CallServer implements ServedConnection {
     @Override
     public CompletableFuture<Void> ended() {
         return ended;
+    }
+
+    @Override
+    public List<LimitUsage> limits() {
+        return dispatcher.limits();
     }
 }

@@ -9,14 +9,18 @@ import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.Penalty;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the call connections of a node, and the providers and loops that they share. Only the control thread uses it.
@@ -67,6 +71,13 @@ public final class NodeCalls {
 
     public Delegations delegations() {
         return delegations;
+    }
+
+    /// The usage of the connection that is nearest to each of its limits.
+    public List<LimitUsage> limits() {
+        return Stream.of(Limit.CALLS, Limit.CALL_BYTES).map(limit -> connections.values().stream()
+                .flatMap(served -> served.limits().stream()).filter(usage -> usage.limit() == limit)
+                .max(Comparator.comparingLong(LimitUsage::used)).orElse(new LimitUsage(limit, 0, 1))).toList();
     }
 
     /// Takes over a queue pair that is about to be accepted, in place of the session's previous connection.

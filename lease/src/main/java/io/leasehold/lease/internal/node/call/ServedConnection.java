@@ -1,5 +1,7 @@
 package io.leasehold.lease.internal.node.call;
 
+import io.leasehold.lease.internal.signals.LimitUsage;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -13,4 +15,7 @@ interface ServedConnection extends Executor {
 
     /// Completes when the connection is closed.
     CompletableFuture<Void> ended();
+
+    /// How near it is to the limits on a session's calls in flight.
+    List<LimitUsage> limits();
 }

@@ -10,11 +10,13 @@ import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.protocol.WholeCall;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.Penalty;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -221,5 +223,10 @@ final class ServedStream implements ServedConnection {
     @Override
     public CompletableFuture<Void> ended() {
         return ended;
+    }
+
+    @Override
+    public List<LimitUsage> limits() {
+        return dispatcher.limits();
     }
 }

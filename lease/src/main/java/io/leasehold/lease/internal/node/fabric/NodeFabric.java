@@ -4,6 +4,7 @@ import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.memory.Atomics;
 import io.leasehold.lease.internal.protocol.DeviceRequirements;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.CompletionQueue;
 import io.leasehold.rdma.ConnectionHandler;
 import io.leasehold.rdma.ConnectionRequest;
@@ -14,6 +15,7 @@ import io.leasehold.rdma.ProtectionDomain;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairOptions;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
@@ -22,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -101,6 +104,11 @@ public final class NodeFabric implements AutoCloseable {
             closeAll(opened);
             throw e;
         }
+    }
+
+    /// Empty unless the device locks memory, and the process has a limit on that. Any thread may ask.
+    public Optional<LimitUsage> lockedMemory() {
+        return LockedMemory.usage(device, ProcessLimits.OWN);
     }
 
     /// The longest range that a lease can cover.

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.memory.Atomics;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.stream.PinningDevice;
@@ -12,6 +14,7 @@ import io.leasehold.testkit.ForwardingDevice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,6 +59,16 @@ final class LockedMemoryTest {
     void underALimitNoLeaseIsRegisteredTwice(long limitMebibytes, LeaseBacking backing, boolean hasSideKeys) {
         try (Card card = new Card(limitMebibytes)) {
             assertThat(new SideLimits(card, OPTIONS, backing).keys.tryAcquire()).isEqualTo(hasSideKeys);
+        }
+    }
+
+    @Test
+    void onlyALimitHasAGauge(@TempDir Path root) throws IOException {
+        Files.writeString(Files.createDirectories(root.resolve("proc/self")).resolve("status"), "VmLck:\t 0 kB\nVmPin:\t 9216 kB\n");
+        ProcessLimits process = new ProcessLimits(root, () -> 0);
+        try (Card limited = new Card(10); Card unlimited = new Card(-1)) {
+            assertThat(LockedMemory.usage(limited, process)).contains(new LimitUsage(Limit.LOCKED_MEMORY, 9 * MIB, 10 * MIB));
+            assertThat(LockedMemory.usage(unlimited, process)).isEmpty();
         }
     }
 
