@@ -80,17 +80,6 @@ final class ClusterBootstrap {
         return cluster == peers.cluster();
     }
 
-    /// Checks a directory that has joined a cluster against the listed nodes.
-    ///
-    /// @throws UncheckedIOException if most of them belong to other clusters. Fewer may just have taken over the addresses of members.
-    private void requireOwnCluster() {
-        long own = data.identity().cluster();
-        long foreign = clusters().values().stream().filter(cluster -> cluster != 0 && cluster != own).count();
-        if (own != 0 && 2 * foreign > listed.size()) {
-            throw refusal("it belongs to another cluster than the nodes in --members");
-        }
-    }
-
     /// Refuses to go on beside a member that this release no longer speaks to. One that returns later stops at the first entry that it
     /// cannot read.
     void requireNoOldMember() {
@@ -116,7 +105,7 @@ final class ClusterBootstrap {
             // Until now the node has learnt no layout, which would have led its clients to the originals.
             client.peers().bindTo(data.identity().cluster());
             if (data.identity().hasJoined()) {
-                witnesses.start(relocation.hasMoved(), this::requireOwnCluster);
+                witnesses.start(relocation.hasMoved(), () -> relocation.requireOwnCluster(clusters().values()));
             }
             isAdmitted = true;
         }

@@ -21,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +139,7 @@ public final class Relocation {
         List<Integer> others = IntStream.range(0, listed.size()).filter(node -> node != self).boxed().toList();
         Map<Integer, Long> clusters = Maps.transformValues(peers.describeAll(others),
                 status -> status.map(NodeAnswer.Status::cluster).orElse(0L));
+        requireOwnCluster(clusters.values());
         List<NodeAnswer> answers = askMembersOf(data.identity().cluster(), clusters, peers);
         if (proposed != 0 && answers.isEmpty()) {
             // A later backup of the originals gives the same id, and has other entries under the fork's terms and indices.
@@ -162,6 +164,17 @@ public final class Relocation {
                     + " node has moved here for good, put an empty file `" + Provenance.TRUSTED + "` into the directory");
         }
         return true;
+    }
+
+    /// Checks a directory that has joined a cluster against the ids that the other listed nodes state, with 0 for none.
+    ///
+    /// @throws UncheckedIOException if most of them belong to other clusters. Fewer may just have taken over the addresses of members.
+    public void requireOwnCluster(Collection<Long> stated) {
+        long own = data.identity().cluster();
+        long foreign = stated.stream().filter(cluster -> cluster != 0 && cluster != own && cluster != proposed).count();
+        if (own != 0 && 2 * foreign > listed.size()) {
+            throw DataDirectory.unusable(data.root(), new IOException("it belongs to another cluster than the nodes in --members"));
+        }
     }
 
     /// Only nodes that are admitted themselves count.
