@@ -294,7 +294,8 @@ final class DumpCommandsTest {
         Path file = directory.resolve("rest");
         MapOptions options = MapOptions.defaults().withGroupsPerSubtable(4).withMaxDepth(5);
         try (MemoryNode second = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(1));
-                MemoryNode third = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(2))) {
+                MemoryNode third = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(2));
+                MemoryNode spare = MemoryNode.start(NodeOptions.ofMemory(64 << 20))) {
             String nodes = node.address() + "," + second.address() + "," + third.address();
             try (Leasehold owner = Leasehold.connect(nodes)) {
                 var map = owner.map("m", Codec.INT, Codec.INT).options(options).partitions(6).open();
@@ -307,8 +308,8 @@ final class DumpCommandsTest {
 
             assertThat(printed.code()).as("%s", printed).isEqualTo(7);
             assertThat(printed.err()).contains("lacks part of the map 'm'");
-            new Shell(second.address()).ok("restore", file);
-            try (Leasehold rest = Leasehold.connect(second.address().toString())) {
+            new Shell(spare.address()).ok("restore", file);
+            try (Leasehold rest = Leasehold.connect(spare.address().toString())) {
                 assertThat(rest.map("m", Codec.INT, Codec.INT).open().size()).isBetween(330, 470);
                 assertThat(Backups.optionsOf(rest.describe("m").orElseThrow())).isEqualTo(Map.of("groupsPerSubtable", 4L, "maxDepth", 8L));
                 assertThat(IntStream.range(0, 9).mapToObj(number -> "c" + number)).allSatisfy(name -> assertThat(rest.describe(name)
