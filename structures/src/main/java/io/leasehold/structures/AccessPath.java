@@ -2,8 +2,7 @@ package io.leasehold.structures;
 
 /// How the operations of a handle reach the node. All paths give the same results and guarantees, and their clients can share a structure.
 public enum AccessPath {
-    /// Calls over TCP and shared memory, and one-sided on other links. Over shared memory a handle that only reads single keys is
-    /// one-sided too.
+    /// Calls over TCP and shared memory, and one-sided on other links.
     AUTOMATIC,
     /// The client runs every operation with one-sided verbs.
     ONE_SIDED,

@@ -2,8 +2,8 @@ package io.leasehold.structures;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// @param <V> the values
 public final class MapBatch<K, V> {
     /// A load leaves its attachment after so many keys, so that a sweep need not wait for all of it.
-    private static final int LOAD_KEYS = 16 * MapDriver.BATCH_KEYS;
+    static final int LOAD_KEYS = 16 * MapDriver.BATCH_KEYS;
 
     private final Share<MapStore<K, V>> store;
     private final MapStore.Changes<K, V> group = new MapStore.Changes<>();
@@ -114,9 +114,9 @@ public final class MapBatch<K, V> {
         return keys.size();
     }
 
-    /// Carries all of them out, 64 at a time.
+    /// Carries all of them out, 64 at a time, or up to 1,024 where they are [calls][AccessPath].
     ///
-    /// @throws LeaseException the first failure, one that leaves an operation in doubt before all others. The rest of the 64 are carried
+    /// @throws LeaseException the first failure, one that leaves an operation in doubt before all others. The rest of its group are carried
     ///         out as far as they can be, those behind them are not begun.
     public void execute() {
         execute("batch");
@@ -129,7 +129,7 @@ public final class MapBatch<K, V> {
 
     /// @param name for messages
     void execute(String name) {
-        execute(name, false);
+        execute(name, keys.size() > MapDriver.BATCH_KEYS && store.get().loadsAll());
     }
 
     /// As [#execute()], but no operation waits for a split while others can go on. After a failure any of them may be left undone.

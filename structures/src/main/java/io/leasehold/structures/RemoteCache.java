@@ -2,8 +2,8 @@ package io.leasehold.structures;
 
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.load.Loads;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.MapStore;
@@ -132,7 +132,7 @@ public final class RemoteCache<K, V> implements RemoteStructure {
 
     /// As [RemoteHashMap#scan], with the times that the entries would live if they were read all the while.
     Stream<RemoteHashMap.Scanned<K, V>> scanWithDeadlines() {
-        Supplier<List<MapScan.Found<K, V>>> groups = store().scan();
+        Supplier<List<ScannedEntry<K, V>>> groups = store().scan();
         // A group lies in one partition.
         return RemoteHashMap.scan(() -> Optional.of(groups.get()).filter(group -> !group.isEmpty()).map(group -> store()
                 .onKey(group.getFirst().key().bytes().toArray(ValueLayout.JAVA_BYTE), partition -> partition.withDeadlines(group)))

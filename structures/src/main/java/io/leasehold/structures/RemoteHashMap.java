@@ -6,11 +6,11 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.client.async.AsyncWorkers;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.load.Loads;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.store.HotKeys;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.client.map.view.EntrySetView;
@@ -356,10 +356,11 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     private void inBatches(String name, Collection<? extends K> keys, BiConsumer<MapBatch<K, V>, K> operation,
             ObjIntConsumer<MapBatch<K, V>> result) {
         MapBatch<K, V> batch = batch();
+        int keysMax = store.get().loadsAll() ? MapBatch.LOAD_KEYS : MapDriver.BATCH_KEYS;
         Iterator<? extends K> iterator = keys.iterator();
         while (iterator.hasNext()) {
             operation.accept(batch, iterator.next());
-            if (batch.size() == MapDriver.BATCH_KEYS || !iterator.hasNext()) {
+            if (batch.size() == keysMax || !iterator.hasNext()) {
                 batch.execute(name);
                 for (int i = 0; i < batch.size(); i++) {
                     result.accept(batch, i);
@@ -422,7 +423,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
         return scan(store.get().scan());
     }
 
-    static <K, V> Stream<Scanned<K, V>> scan(Supplier<List<MapScan.Found<K, V>>> groups) {
+    static <K, V> Stream<Scanned<K, V>> scan(Supplier<List<ScannedEntry<K, V>>> groups) {
         return Stream.iterate(groups.get(), group -> !group.isEmpty(), _ -> groups.get()).flatMap(List::stream).map(found -> new Scanned<>(
                 found.key().value(), found.value().value(), Duration.ofMillis(Math.ceilDiv(found.lifeNanos(), 1_000_000))));
     }

@@ -202,12 +202,17 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// @param waits whether to wait for an unreachable node, which a caller with a timeout does itself
     @Nullable E poll(boolean waits) {
+        return attempt(waits, 0);
+    }
+
+    /// @param waitNanos how long the caller is going to wait for an element
+    private @Nullable E attempt(boolean waits, long waitNanos) {
         requireOpen();
         if (shape.isAcknowledged()) {
             return receiveAndAcknowledge(waits);
         }
         E kept = returned.poll();
-        return kept != null ? kept : takeOne(waits);
+        return kept != null ? kept : takeOne(waits, waitNanos);
     }
 
     /// What is only received comes back if this process dies before the caller has it.
@@ -221,10 +226,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return delivery == null ? null : delivery.value();
     }
 
-    private @Nullable E takeOne(boolean waits) {
+    private @Nullable E takeOne(boolean waits, long waitNanos) {
         List<Taken<E>> taken = new ArrayList<>(1);
         try {
-            store.taker().take(1, waits, taken);
+            store.taker(waitNanos).take(1, waits, taken);
         } catch (OutcomeUnknownException e) {
             keep(taken);
             throw e;
@@ -248,14 +253,15 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Takes the first element, waiting for one as long as it takes.
     @Override
     public E take() throws InterruptedException {
-        E element = consumers.await(Long.MAX_VALUE, () -> poll(false));
+        E element = consumers.await(Long.MAX_VALUE, () -> attempt(false, Long.MAX_VALUE));
         return Objects.requireNonNull(element);
     }
 
     /// Takes the first element, waiting for one for the time given.
     @Override
     public @Nullable E poll(long timeout, TimeUnit unit) throws InterruptedException {
-        return consumers.await(Durations.nanos(timeout, unit), () -> poll(timeout <= 0));
+        long nanos = Durations.nanos(timeout, unit);
+        return consumers.await(nanos, () -> attempt(timeout <= 0, nanos));
     }
 
     /// Receives the first element for processing, waiting for one for the time given; `null` if there was none. Elements that
@@ -305,7 +311,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return claims.taken().isEmpty() ? null : claims.delivery(claims.taken().getFirst());
     }
 
-    /// The first element, which stays; `null` if the queue is empty. Three round trips.
+    /// The first element, which stays; `null` if the queue is empty. One call, or three one-sided round trips.
     @Override
     public @Nullable E peek() {
         requireOpen();

@@ -3,10 +3,12 @@ package io.leasehold.structures;
 import com.google.common.hash.Hashing;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.value.CodecName;
+import io.leasehold.structures.internal.value.DirectCodec;
 import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -17,7 +19,19 @@ final class StandardCodecs {
     private StandardCodecs() {
     }
 
-    record Utf8(String name) implements Codec<String> {
+    record Utf8(String name) implements Codec<String>, DirectCodec<String> {
+        @Override
+        public byte[] toBytes(String value) {
+            // This refuses an unpaired surrogate, which the JDK would replace.
+            int _ = encodedBytes(value);
+            return value.getBytes(StandardCharsets.UTF_8);
+        }
+
+        @Override
+        public String fromBytes(byte[] bytes, int at, int length) {
+            return new String(bytes, at, length, StandardCharsets.UTF_8);
+        }
+
         @Override
         public int encodedBytes(String value) {
             return com.google.common.base.Utf8.encodedLength(value);
@@ -35,7 +49,17 @@ final class StandardCodecs {
         }
     }
 
-    record Bytes(String name) implements Codec<byte[]> {
+    record Bytes(String name) implements Codec<byte[]>, DirectCodec<byte[]> {
+        @Override
+        public byte[] toBytes(byte[] value) {
+            return value;
+        }
+
+        @Override
+        public byte[] fromBytes(byte[] bytes, int at, int length) {
+            return Arrays.copyOfRange(bytes, at, at + length);
+        }
+
         @Override
         public int encodedBytes(byte[] value) {
             return value.length;
@@ -109,7 +133,7 @@ final class StandardCodecs {
 
     /// A codec made of two functions; it writes twice, once to learn the length.
     record Composed<T>(String name, BiConsumer<? super T, ? super CodecOutput> writer,
-            Function<? super CodecInput, ? extends T> reader) implements Codec<T> {
+            Function<? super CodecInput, ? extends T> reader) implements Codec<T>, DirectCodec<T> {
         Composed {
             CodecName.check(name);
         }
@@ -129,6 +153,19 @@ final class StandardCodecs {
             return reader.apply(new CodecInput(from));
         }
 
+        @Override
+        public byte[] toBytes(T value) {
+            CodecOutput output = written(value);
+            byte[] bytes = new byte[output.size()];
+            output.copyTo(MemorySegment.ofArray(bytes));
+            return bytes;
+        }
+
+        @Override
+        public T fromBytes(byte[] bytes, int at, int length) {
+            return decode(MemorySegment.ofArray(bytes).asSlice(at, length));
+        }
+
         private CodecOutput written(T value) {
             CodecOutput output = new CodecOutput();
             writer.accept(value, output);
@@ -137,7 +174,7 @@ final class StandardCodecs {
     }
 
     /// A codec that holds an evolving record.
-    record Evolving<T>(Codec<T> codec, Form form, long shapeDigest) implements Codec<T>, EvolvingCodec {
+    record Evolving<T>(Codec<T> codec, Form form, long shapeDigest) implements Codec<T>, EvolvingCodec, DirectCodec<T> {
         /// @param shapes names all components of its records
         static <T> Codec<T> of(Form form, String shapes) {
             return new Evolving<>(form.toCodec(), form, (Hashing.sha256().hashString(shapes, StandardCharsets.UTF_8).asLong() >>> 1) | 1);
@@ -156,6 +193,24 @@ final class StandardCodecs {
             } catch (IndexOutOfBoundsException e) {
                 throw new IllegalArgumentException("the stored bytes are no value of the codec '" + name() + "'", e);
             }
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // Each implements both for one type.
+        public byte[] toBytes(T value) {
+            if (codec instanceof DirectCodec<?> direct) {
+                return ((DirectCodec<T>) direct).toBytes(value);
+            }
+            byte[] bytes = new byte[encodedBytes(value)];
+            encode(value, MemorySegment.ofArray(bytes));
+            return bytes;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // As above.
+        public T fromBytes(byte[] bytes, int at, int length) {
+            return codec instanceof DirectCodec<?> direct ? ((DirectCodec<T>) direct).fromBytes(bytes, at, length)
+                    : decode(MemorySegment.ofArray(bytes).asSlice(at, length));
         }
 
         @Override

@@ -13,7 +13,6 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.rdma.DeviceOptions;
@@ -110,46 +109,18 @@ final class AccessPathTest implements RunSeed.Reported {
         }
     }
 
-    @Test
-    void aBusyHandleTurnsToCallsOverTcp() {
-        try (var map = map(AccessPath.AUTOMATIC); var oneSided = map(AccessPath.ONE_SIDED)) {
-            AtomicLong keys = new AtomicLong();
-            Await.until(LONG, "insertions take one round trip", () -> roundTrips(_ -> map.put(keys.incrementAndGet(), 1L)) == 1);
-            assertThat(roundTrips(_ -> map.put(keys.get(), 2L))).isEqualTo(1);
-            assertThat(oneSided.get(keys.get())).isEqualTo(2);
-            assertThat(roundTrips(_ -> oneSided.put(keys.incrementAndGet(), 1L))).isEqualTo(3);
-        }
-    }
-
-    @Test
-    void anEarlyHandleCallsAsSoonAsAnotherHasConnectedTheStream() {
-        Leasehold client = client(Clusters.WRITER);
-        var early = client.map("early", Codec.LONG, Codec.LONG).open();
-        client.map("busy", Codec.LONG, Codec.LONG).path(AccessPath.CALLS).open().put(1L, 1L);
-        assertThat(roundTrips(key -> early.put(key, key))).isEqualTo(1);
-    }
-
-    @Test
-    void manyHandlesThatAreHardlyUsedConnectTheStreamTogether() {
-        Leasehold client = client(Clusters.WRITER);
-        var early = client.map("early", Codec.LONG, Codec.LONG).open();
-        for (long map = 0; map < 17; map++) {
-            client.map("map" + map, Codec.LONG, Codec.LONG).open().put(1L, 1L);
-        }
-        assertThat(roundTrips(key -> early.put(key, key))).isEqualTo(1);
-    }
-
-    @Test
-    void overSharedMemoryAHandleThatOnlyReadsDoesSoOneSidedly() {
-        try (TestCluster shared = Clusters.start(1, Link.SHARED_MEMORY)) {
-            Session session = shared.session(Clusters.WRITER);
-            var map = Leasehold.on(session).map("map", Codec.LONG, Codec.LONG).open();
-            AtomicLong keys = new AtomicLong();
-            Await.until(LONG, "insertions take one round trip", () -> roundTrips(shared, _ -> map.put(keys.incrementAndGet(), 1L)) == 1);
+    @ParameterizedTest
+    @EnumSource(names = {"TCP", "SHARED_MEMORY"})
+    void aHandleCallsFromItsFirstOperationOn(Link link) {
+        try (TestCluster linked = Clusters.start(1, link)) {
+            Leasehold client = Leasehold.on(linked.session(Clusters.WRITER));
+            var map = client.map("map", Codec.LONG, Codec.LONG).open();
+            var oneSided = client.map("map", Codec.LONG, Codec.LONG).path(AccessPath.ONE_SIDED).open();
+            assertThat(roundTrips(linked, key -> map.put(key, 1L))).isEqualTo(1);
             map.putAll(Maps.toMap(LongStream.range(-200, 0).boxed().toList(), key -> key));
-            assertThat(roundTrips(shared, number -> map.get(-1 - number))).as("reads soon after a write").isEqualTo(1);
             LongStream.range(-200, -100).forEach(map::get);
-            assertThat(roundTrips(shared, number -> map.get(-20 - number))).as("reads without a cached address").isEqualTo(2);
+            assertThat(roundTrips(linked, number -> map.get(-20 - number))).as("after many reads").isEqualTo(1);
+            assertThat(roundTrips(linked, number -> oneSided.put(100 + number, 1L))).isEqualTo(3);
         }
     }
 
@@ -278,7 +249,7 @@ final class AccessPathTest implements RunSeed.Reported {
     }
 
     @Test
-    void longValuesGoOneSidedly() {
+    void longAndShortValuesMix() {
         byte[] large = new byte[100_000];
         byte[] small = {1};
         try (Leasehold client = client(Clusters.WRITER)) {

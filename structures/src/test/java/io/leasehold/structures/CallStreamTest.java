@@ -20,6 +20,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -109,7 +110,8 @@ final class CallStreamTest {
         map.set(1, new byte[1]);
         ResidentCaller caller = (ResidentCaller) session.openHeap("map").caller().orElseThrow();
         for (int length : new int[] {0, 1, 70_000, ResidentCaller.REQUEST_BYTES_MAX, ResidentCaller.REQUEST_BYTES_MAX + 1}) {
-            assertThat(caller.callEngine(StructureCalls.PROVIDER, new byte[length], false, LONG)).containsExactly(StructureCalls.DECLINED);
+            assertThat(caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(length), false, LONG).array())
+                    .containsExactly(StructureCalls.DECLINED);
         }
         assertThat(map.get(1)).hasSize(1);
     }
@@ -119,7 +121,7 @@ final class CallStreamTest {
     void aCallOfAnotherProviderCostsOnlyTheEnginesStream() {
         map.set(1, new byte[1]);
         ResidentCaller caller = (ResidentCaller) session.openHeap("map").caller().orElseThrow();
-        assertThatThrownBy(() -> caller.callEngine(AwaitChange.PROVIDER, new byte[1], false, LONG))
+        assertThatThrownBy(() -> caller.callEngine(AwaitChange.PROVIDER, ByteBuffer.allocate(1), false, LONG))
                 .isInstanceOf(NodeUnavailableException.class).hasMessageContaining("the connection broke");
         assertThat(map.get(1)).hasSize(1);
     }
@@ -139,7 +141,7 @@ final class CallStreamTest {
         map.set(1, new byte[1]);
         ResidentCaller caller = (ResidentCaller) session.openHeap("map").caller().orElseThrow();
         node.close();
-        assertThatThrownBy(() -> caller.callEngine(StructureCalls.PROVIDER, new byte[1], true, LONG))
+        assertThatThrownBy(() -> caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1), true, LONG))
                 .isInstanceOfSatisfying(LeaseException.class, e -> assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE));
     }
 

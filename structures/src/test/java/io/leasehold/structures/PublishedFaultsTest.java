@@ -4,7 +4,7 @@ import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED;
 import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRUE;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.structures.internal.client.map.engine.BlockImage;
+import io.leasehold.structures.internal.client.map.onesided.BlockImage;
 import io.leasehold.structures.internal.client.queue.Segments;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
 import io.leasehold.structures.internal.format.map.SlotWord;
@@ -35,22 +35,22 @@ public final class PublishedFaultsTest {
     enum Published {
         /// Two insertions of one key both stay.
         P1(MAP, "p1TwoInsertionsOfOneKeyLeaveOneSlot", "Expected size: 1 but was: 2",
-                in("client.map.engine.MapOperation.decideAbsent", "hasRivals", SKIPPED)),
+                in("client.map.onesided.MapOperation.decideAbsent", "hasRivals", SKIPPED)),
         /// An insertion is seen before it is decided, and may be taken back.
         P2(MAP, "p2AnUndecidedInsertionIsNeverSeen", "not expected:.*slow",
-                in("client.map.engine.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+                in("client.map.onesided.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// So it can be updated before it is taken back.
         P3(MAP, "p3NoUpdateIsLostToADuplicate", "not expected:.*3",
-                in("client.map.engine.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
+                in("client.map.onesided.OwnBlock.claim", "claim", by("claimAsIfDecided"))),
         /// A subtable takes insertions while it is copied.
         P4(MAP, "p4AnInsertionBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
                 in("client.map.resize.Resizer$Attempt.replace", "freeze", SKIPPED)),
         /// And updates.
         P5(MAP, "p5AnUpdateBetweenCopyAndForwardWaits", "Expecting code to raise a throwable",
-                in("client.map.engine.MapOperation.decidePresent", "isFrozen", SKIPPED)),
+                in("client.map.onesided.MapOperation.decidePresent", "isFrozen", SKIPPED)),
         /// Entries are not to be seen while they move.
         P6(MAP, "p6NoEntryFlickersWhileItsSubtableIsSplit", "expected: .value.*but was: null",
-                in("client.map.engine.Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
+                in("client.map.onesided.Candidates.collect", "isTentative", by("isTentativeOrMoves"))),
         /// Nobody succeeds who has died while he held the lock.
         P7(MAP, "p7ASplitterThatDiesAtAnyStepHoldsUpNobody", "LeaseConflictException: put of map .* gave up .* retries",
                 in("client.map.resize.Resizer.finish", "settle", SKIPPED)),
@@ -59,11 +59,11 @@ public final class PublishedFaultsTest {
                 in("format.map.SlotWord.entry", "nextVersion", SKIPPED)),
         /// A block is given back twice.
         P9(MAP, "p9EachBlockIsFreedOnce", "is retired already",
-                in("client.map.engine.MapOperation.won", "retire", by("retireTwice"))),
+                in("client.map.onesided.MapOperation.won", "retire", by("retireTwice"))),
         /// Keys are compared as far as the shorter one goes.
         P10(MAP, "p10AKeyIsNotItsPrefix", "expected: null.*but was: .prefix",
-                in("client.map.engine.Candidates.take", "hash", SKIPPED), in("client.map.engine.Candidates.take", "keyBytes", SKIPPED),
-                in("client.map.engine.Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
+                in("client.map.onesided.Candidates.take", "hash", SKIPPED), in("client.map.onesided.Candidates.take", "keyBytes", SKIPPED),
+                in("client.map.onesided.Candidates.take", "hasKeyOf", by("beginsWithKeyOf"))),
         /// Words are written that others swap.
         P11(MAP, "p11WordsThatAreSwappedAreNeverWritten", "not to contain",
                 in("client.map.resize.HeldSubtable.forward", "add", by("addTwoWords"))),

@@ -2,7 +2,7 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.memory.HeapEvents;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;

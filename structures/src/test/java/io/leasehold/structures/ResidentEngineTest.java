@@ -77,7 +77,7 @@ public final class ResidentEngineTest {
         long sequence;
 
         byte[] call(byte[] request) {
-            return caller.callEngine(StructureCalls.PROVIDER, request, true, LONG);
+            return caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.wrap(request), true, LONG).array();
         }
 
         byte[] set() {
@@ -134,17 +134,19 @@ public final class ResidentEngineTest {
             assertThat(reader).isEqualTo(entries(3000));
         }
 
-        long full = subtables(map);
+        long full = subtables();
         assertThat(map.removeAll(LongStream.range(5, 3000).boxed().toList())).isEqualTo(2995);
         assertThat(map).isEqualTo(entries(5));
-        assertThat(subtables(map)).isLessThan(full / 4);
+        assertThat(subtables()).isLessThan(full / 4);
     }
 
-    /// A scan takes at least one round trip for each subtable.
-    private long subtables(RemoteHashMap<Long, Long> map) {
-        long before = sessions.getFirst().roundTrips();
-        assertThat(map.containsValue(-1L)).isFalse();
-        return sessions.getFirst().roundTrips() - before;
+    /// A one-sided scan takes at least one round trip for each subtable.
+    private long subtables() {
+        try (var map = map(Link.TCP, AccessPath.ONE_SIDED)) {
+            long before = sessions.getLast().roundTrips();
+            assertThat(map.containsValue(-1L)).isFalse();
+            return sessions.getLast().roundTrips() - before;
+        }
     }
 
     @Test

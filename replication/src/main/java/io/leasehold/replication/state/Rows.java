@@ -4,7 +4,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.lease.internal.ledger.Purpose;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
 import io.leasehold.structures.internal.node.map.ResidentRows;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -292,8 +292,8 @@ final class Rows {
                 }
             }
             ReplicaTable.Scan scan = new ReplicaTable.Scan(resident.position());
-            Supplier<List<MapScan.Found<byte[], byte[]>>> next = () -> scan.next(table.reader());
-            for (List<MapScan.Found<byte[], byte[]>> group = read(next); !group.isEmpty(); group = read(next)) {
+            Supplier<List<ScannedEntry<byte[], byte[]>>> next = () -> scan.next(table.reader());
+            for (List<ScannedEntry<byte[], byte[]>> group = read(next); !group.isEmpty(); group = read(next)) {
                 group.forEach(found -> unlessChanged.accept(found.key().value(), found.value().value()));
             }
             before = null;

@@ -26,14 +26,14 @@ enum Fault {
     THE_OTHER_KIND_IS_DESTROYED(Scenario.LIFECYCLE, "lease.Session", "destroyHeap", "accept", SKIPPED),
 
     // ---- RemoteHashMap
-    P1_DUPLICATES_STAY(Scenario.MAP, "structures.internal.client.map.engine.MapOperation", "decideAbsent", "hasRivals", SKIPPED),
+    P1_DUPLICATES_STAY(Scenario.MAP, "structures.internal.client.map.onesided.MapOperation", "decideAbsent", "hasRivals", SKIPPED),
     P4_A_SUBTABLE_IS_COPIED_UNFROZEN(Scenario.SPLITS, "structures.internal.client.map.resize.Resizer$Attempt", "replace", "freeze",
             SKIPPED),
-    P5_FROZEN_ENTRIES_ARE_CHANGED(Scenario.SPLITS, "structures.internal.client.map.engine.MapOperation", "decidePresent", "isFrozen",
+    P5_FROZEN_ENTRIES_ARE_CHANGED(Scenario.SPLITS, "structures.internal.client.map.onesided.MapOperation", "decidePresent", "isFrozen",
             SKIPPED),
     P7_NOBODY_SUCCEEDS_A_DEAD_SPLITTER(Scenario.SPLITS, "structures.internal.client.map.resize.Resizer", "finish", "settle", SKIPPED),
-    LOST_RACES_COUNT_AS_WON(Scenario.MAP, "structures.internal.client.map.engine.MapOperation", "takeDecision", "take", SKIPPED_AS_TRUE),
-    DOUBT_IS_IGNORED(Scenario.MAP, "structures.internal.client.map.engine.MapOperation", "inspect", "isDone", SKIPPED),
+    LOST_RACES_COUNT_AS_WON(Scenario.MAP, "structures.internal.client.map.onesided.MapOperation", "takeDecision", "take", SKIPPED_AS_TRUE),
+    DOUBT_IS_IGNORED(Scenario.MAP, "structures.internal.client.map.onesided.MapOperation", "inspect", "isDone", SKIPPED),
     A_SPLIT_LEAVES_ENTRIES_OUT(Scenario.SPLITS, "structures.internal.client.map.resize.SubtableCopy", "distribute", "setAtIndex", SKIPPED),
 
     // ---- RemoteQueue
@@ -58,10 +58,11 @@ enum Fault {
     TWO_CLIENTS_HOLD_A_LOCK(Scenario.LOCK, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),
 
     // ---- sweeps
-    A_SWEEP_FREES_LIVE_BLOCKS(Scenario.SWEEPS, "structures.internal.client.map.engine.MapSweeper", "sweepSubtable", "markBlocks", SKIPPED),
+    A_SWEEP_FREES_LIVE_BLOCKS(Scenario.SWEEPS, "structures.internal.client.map.onesided.MapSweeper", "sweepSubtable", "markBlocks",
+            SKIPPED),
     A_SWEEP_FREES_WAITING_ELEMENTS(Scenario.SPENT, "structures.internal.client.queue.QueueSweeper", "mark", "forEachBlockLeft", SKIPPED),
     A_SWEEP_WAITS_FOR_NO_WRITER(Scenario.SWEEPS, "structures.internal.client.handle.Sweep", "run", "awaitWriters", SKIPPED),
-    A_MOVED_BLOCK_IS_NOT_WRITTEN(Scenario.SWEEPS, "structures.internal.client.map.engine.MapSweeper", "relocate", "write", SKIPPED),
+    A_MOVED_BLOCK_IS_NOT_WRITTEN(Scenario.SWEEPS, "structures.internal.client.map.onesided.MapSweeper", "relocate", "write", SKIPPED),
 
     // ---- the resident engine
     THE_ENGINE_OVERLOOKS_RIVALS(Scenario.CALLED, "structures.internal.node.map.ResidentMap", "tryInsert", "isUnrivalled",

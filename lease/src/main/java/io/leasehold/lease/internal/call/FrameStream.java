@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.LongPredicate;
 
 /// Buffers the frames of calls at one end of a byte stream. It never waits. Not thread-safe.
 public final class FrameStream {
@@ -16,10 +17,16 @@ public final class FrameStream {
 
     private final ByteStream stream;
     private final GrowingBuffer in = new GrowingBuffer(USUAL_BYTES);
-    private final GrowingBuffer out = new GrowingBuffer(USUAL_BYTES);
+    private final GrowingBuffer out;
 
     public FrameStream(ByteStream stream) {
+        this(stream, _ -> true);
+    }
+
+    /// @param mayGrow see [GrowingBuffer#tryRoom]
+    public FrameStream(ByteStream stream, LongPredicate mayGrow) {
         this.stream = stream;
+        out = new GrowingBuffer(USUAL_BYTES, mayGrow);
     }
 
     /// What has been read, up to the buffer's position. The caller flips it to take frames, and then calls [#keepRest].
@@ -54,7 +61,8 @@ public final class FrameStream {
     public boolean write(Outbox outbox) throws IOException {
         if (!isWriting() && !outbox.isEmpty()) {
             ByteBuffer bytes = out.room((int) Math.min(BATCH_BYTES, outbox.pendingBytes()));
-            bytes.position(outbox.fill(bytes, 0));
+            int end = outbox.fill(bytes.limit(Math.min(BATCH_BYTES, bytes.capacity())), 0);
+            bytes.clear().position(end);
         }
         return isWriting() && NoInline.test(FrameStream::flush, this);
     }

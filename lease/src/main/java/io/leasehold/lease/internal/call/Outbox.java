@@ -30,6 +30,8 @@ public final class Outbox {
         /// `null` while it is not queued.
         private @Nullable CallFrame frame;
         private byte[] payload = NO_PAYLOAD;
+        private int payloadAt;
+        private int payloadBytes;
         private boolean hasStarted;
         private int sentBytes;
 
@@ -45,17 +47,24 @@ public final class Outbox {
 
     /// Queues a frame and its payload in place of whatever their call has yet to send.
     public void put(Transfer transfer, CallFrame frame, byte[] payload) {
+        put(transfer, frame, payload, 0, payload.length);
+    }
+
+    /// The same for a payload that is part of an array.
+    public void put(Transfer transfer, CallFrame frame, byte[] payload, int at, int lengthBytes) {
         remove(transfer);
         transfer.frame = frame;
         transfer.payload = payload;
+        transfer.payloadAt = at;
+        transfer.payloadBytes = lengthBytes;
         transfer.hasStarted = false;
         transfer.sentBytes = 0;
         laneOf(transfer).add(transfer);
-        pendingBytes += (long) USUAL_OVERHEAD_BYTES + payload.length;
+        pendingBytes += (long) USUAL_OVERHEAD_BYTES + lengthBytes;
     }
 
     private ArrayDeque<Transfer> laneOf(Transfer transfer) {
-        return lanes.get(transfer.payload.length <= SMALL_BYTES_MAX ? 0 : transfer.payload.length <= MEDIUM_BYTES_MAX ? 1 : 2);
+        return lanes.get(transfer.payloadBytes <= SMALL_BYTES_MAX ? 0 : transfer.payloadBytes <= MEDIUM_BYTES_MAX ? 1 : 2);
     }
 
     /// Drops whatever a call has yet to send.
@@ -66,9 +75,10 @@ public final class Outbox {
             return false;
         }
         laneOf(transfer).remove(transfer);
-        pendingBytes -= (long) USUAL_OVERHEAD_BYTES + transfer.payload.length;
+        pendingBytes -= (long) USUAL_OVERHEAD_BYTES + transfer.payloadBytes;
         transfer.frame = null;
         transfer.payload = NO_PAYLOAD;
+        transfer.payloadBytes = 0;
         return !transfer.hasStarted;
     }
 
@@ -89,7 +99,7 @@ public final class Outbox {
             while (!lane.isEmpty() && message.limit() - position >= neededBytes(lane.getFirst(), position == start)) {
                 Transfer transfer = lane.getFirst();
                 position = write(transfer, message, position);
-                if (transfer.sentBytes == transfer.payload.length) {
+                if (transfer.sentBytes == transfer.payloadBytes) {
                     remove(transfer);
                     transfer.onSent();
                 }
@@ -101,8 +111,8 @@ public final class Outbox {
 
     /// A small payload waits for the next message rather than being cut, since the node serves only a whole one in place.
     private static int neededBytes(Transfer transfer, boolean isFirst) {
-        return isFirst || transfer.payload.length > SMALL_BYTES_MAX ? CallCodec.FRAME_BYTES_MAX
-                : Math.max(CallCodec.FRAME_BYTES_MAX, USUAL_OVERHEAD_BYTES + transfer.payload.length - transfer.sentBytes);
+        return isFirst || transfer.payloadBytes > SMALL_BYTES_MAX ? CallCodec.FRAME_BYTES_MAX
+                : Math.max(CallCodec.FRAME_BYTES_MAX, USUAL_OVERHEAD_BYTES + transfer.payloadBytes - transfer.sentBytes);
     }
 
     private static int write(Transfer transfer, ByteBuffer message, int start) {
@@ -110,12 +120,12 @@ public final class Outbox {
         int position = transfer.hasStarted ? start : CallCodec.encode(frame, message, start);
         transfer.hasStarted = true;
         int room = Math.min(CallCodec.DATA_BYTES_MAX, message.limit() - position - CallCodec.DATA_OVERHEAD_BYTES);
-        int length = Math.min(room, transfer.payload.length - transfer.sentBytes);
+        int length = Math.min(room, transfer.payloadBytes - transfer.sentBytes);
         if (length == 0) {
             return position;
         }
         position = CallCodec.encodeDataHeader(frame.call(), length, message, position);
-        message.put(position, transfer.payload, transfer.sentBytes, length);
+        message.put(position, transfer.payload, transfer.payloadAt + transfer.sentBytes, length);
         transfer.sentBytes += length;
         return position + length;
     }

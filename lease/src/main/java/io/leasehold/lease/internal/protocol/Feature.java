@@ -44,7 +44,9 @@ public enum Feature {
     /// The node accepts side queue pairs, and opens leases on them.
     SIDE_PAIRS(17),
     /// The node keeps a provisional roster, and says whether a name is its own.
-    INTRODUCTIONS(18);
+    INTRODUCTIONS(18),
+    /// The resident engine takes long entries, long batches, scans, queries without a handle, and calls that wait.
+    COMPLETE_CALLS(19);
 
     private final int bit;
 
@@ -58,7 +60,7 @@ public enum Feature {
         for (Feature feature : values()) {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
-                case RESIDENT -> hasEngine;
+                case RESIDENT, COMPLETE_CALLS -> hasEngine;
                 case STREAMS -> isSoftware;
                 default -> true;
             });

@@ -50,6 +50,10 @@ public final class WholeCall {
         return true;
     }
 
+    public long call() {
+        return call;
+    }
+
     public long allocation() {
         return allocation;
     }
@@ -64,13 +68,23 @@ public final class WholeCall {
         out.room(RESPONSE_HEADERS_BYTES).order(ByteOrder.BIG_ENDIAN).position(responseStart + RESPONSE_HEADERS_BYTES);
     }
 
+    /// Where the frames of the response begin.
+    public int responseStart() {
+        return responseStart;
+    }
+
+    /// Where the response itself begins.
+    public int payloadStart() {
+        return responseStart + RESPONSE_HEADERS_BYTES;
+    }
+
     public void discardResponse(GrowingBuffer out) {
         out.bytes().position(responseStart);
     }
 
     /// Writes the frames. It moves the fragments of a long response apart, the last one first.
     public void endResponse(GrowingBuffer out) {
-        int payload = responseStart + RESPONSE_HEADERS_BYTES;
+        int payload = payloadStart();
         int length = out.bytes().position() - payload;
         int last = Math.ceilDiv(length, CallCodec.DATA_BYTES_MAX) - 1;
         ByteBuffer bytes = out.room(last * CallCodec.DATA_OVERHEAD_BYTES).order(ByteOrder.LITTLE_ENDIAN);

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.resident;
 
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,7 +13,7 @@ public final class LocalEngineRegistry {
     /// Runs the requests of one session on the calling thread.
     public interface Entrance {
         /// Returns the response, as [ResidentCaller#callEngine] does.
-        byte[] call(long allocation, byte[] request);
+        byte[] call(long allocation, ByteBuffer request);
 
         /// See [ResidentCaller#visit].
         boolean visit(long allocation, NoInline.Step<ResidentMemory, RuntimeException> work);

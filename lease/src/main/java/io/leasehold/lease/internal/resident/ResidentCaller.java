@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.resident;
 
 import io.leasehold.lease.call.Caller;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.Supplier;
 
@@ -18,9 +19,11 @@ public interface ResidentCaller extends Caller {
     /// Whether calls of the engine travel on a stream, over TCP or shared memory.
     boolean hasStream();
 
-    /// Counts operations that could be calls, and returns whether the session has that stream connected, or has had enough of them to
-    /// connect it.
-    boolean isWorthTheStream(int operations);
+    /// Whether the node offers `Feature.COMPLETE_CALLS`.
+    boolean isComplete();
+
+    /// How long ago the session sent the last control request that the node has responded to.
+    long silenceNanos();
 
     /// Runs `work` on the calling thread in place of the engine, and passes on what it throws. The memory is valid only meanwhile.
     ///
@@ -32,8 +35,14 @@ public interface ResidentCaller extends Caller {
     /// `extension` for more, and gives up if that is zero.
     byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension);
 
-    /// As [Caller#callAndWait]. The engine's stream has a timeout of its own.
+    /// Has arrays for the requests of [#callEngine], and takes back those of its requests and responses.
+    SpareArray spare();
+
+    /// As [Caller#callAndWait]. The engine's stream has a timeout of its own. Request and response lie in their arrays up to their limits.
     ///
     /// @return no bytes if the node has not passed the request on, because the heap is gone or the session may not use it
-    byte[] callEngine(String provider, byte[] request, boolean isUpdate, Duration timeout);
+    ByteBuffer callEngine(String provider, ByteBuffer request, boolean isUpdate, Duration timeout);
+
+    /// As [#callEngine], for an update that the node may hold back for a moment.
+    ByteBuffer callEngineToWait(String provider, ByteBuffer request, Duration timeout);
 }

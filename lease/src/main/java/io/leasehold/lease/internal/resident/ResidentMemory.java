@@ -44,7 +44,7 @@ public interface ResidentMemory {
     void write(long address, long[] from, int count);
 
     /// Writes a block that nothing refers to yet.
-    void write(long address, byte[] from, int length);
+    void write(long address, byte[] from, int at, int length);
 
     /// Returns whether the word was `expected`, and is now `desired`. Clients' atomics and this one are atomic with respect to each other.
     boolean compareAndSet(long address, long expected, long desired);

@@ -1,7 +1,9 @@
 package io.leasehold.structures.internal.memory;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Counts the changes of an operation with many steps, so that its failure does not claim that nothing was changed. Not thread-safe.
 public final class BulkChange {
@@ -34,5 +36,17 @@ public final class BulkChange {
     /// The changes that were noted so far.
     public long count() {
         return count;
+    }
+
+    /// The one of two failures that the caller has to know: that something is in doubt before all else. They may be the same: one
+    /// broken connection leaves all that were on the way in doubt.
+    public static RuntimeException joined(@Nullable RuntimeException first, RuntimeException other) {
+        if (first == null || first == other) {
+            return other;
+        }
+        boolean isOther = other instanceof OutcomeUnknownException && !(first instanceof OutcomeUnknownException);
+        RuntimeException worse = isOther ? other : first;
+        worse.addSuppressed(isOther ? first : other);
+        return worse;
     }
 }

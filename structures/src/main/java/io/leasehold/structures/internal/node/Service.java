@@ -14,6 +14,11 @@ public interface Service {
     /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
     void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
 
+    /// Whether an update that is willing to wait would have an effect now. It changes nothing, and may move the position.
+    default boolean isReady(ByteBuffer operations) {
+        return true;
+    }
+
     /// Whether its queries need and change no state on the Java heap, so that they can run side by side.
     default boolean hasReaders() {
         return false;

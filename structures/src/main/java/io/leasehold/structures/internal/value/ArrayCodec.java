@@ -35,4 +35,17 @@ public record ArrayCodec<T>(String name, Function<T, byte[]> toBytes, Function<b
     public T decode(MemorySegment from) {
         return fromBytes.apply(Codec.BYTES.decode(from));
     }
+
+    /// As [DirectCodec#toBytes], by any codec.
+    @SuppressWarnings("unchecked") // Each implements both for one type.
+    public static <T> byte[] view(Codec<T> codec, T value) {
+        return codec instanceof DirectCodec<?> direct ? ((DirectCodec<T>) direct).toBytes(value) : encode(codec, value);
+    }
+
+    /// As [DirectCodec#fromBytes], by any codec.
+    @SuppressWarnings("unchecked") // As above.
+    public static <T> T decode(Codec<T> codec, byte[] bytes, int at, int length) {
+        return codec instanceof DirectCodec<?> direct ? ((DirectCodec<T>) direct).fromBytes(bytes, at, length)
+                : codec.decode(MemorySegment.ofArray(bytes).asSlice(at, length));
+    }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.call;
 
 import io.leasehold.lease.internal.client.control.SessionState;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -17,13 +18,13 @@ final class BlockingCall extends ClientCall {
     private final AtomicReference<Role> role = new AtomicReference<>(Role.WAITING);
     private final boolean mayLead;
     private final @Nullable AtomicInteger returning;
-    private byte @Nullable [] result;
+    private @Nullable ByteBuffer result;
     private @Nullable RuntimeException failure;
     /// It publishes the two above.
     private volatile boolean isDone;
 
     /// @param returning counts the calls that are done while their callers have yet to run
-    BlockingCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state, boolean mayLead,
+    BlockingCall(String provider, long allocation, boolean isUpdate, ByteBuffer payload, SessionState state, boolean mayLead,
             @Nullable AtomicInteger returning) {
         super(provider, allocation, isUpdate, payload, state);
         this.mayLead = mayLead;
@@ -31,7 +32,7 @@ final class BlockingCall extends ClientCall {
     }
 
     @Override
-    void complete(byte @Nullable [] result, @Nullable RuntimeException failure) {
+    void complete(@Nullable ByteBuffer result, @Nullable RuntimeException failure) {
         this.result = result;
         this.failure = failure;
         if (returning != null) {
@@ -88,7 +89,7 @@ final class BlockingCall extends ClientCall {
         return isDone;
     }
 
-    byte[] result() {
+    ByteBuffer result() {
         if (failure != null) {
             throw failure;
         }

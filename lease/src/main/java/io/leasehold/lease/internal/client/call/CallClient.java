@@ -12,6 +12,7 @@ import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -58,11 +60,13 @@ final class CallClient {
     private final LongSupplier clock;
     private final long silenceNanos;
     private final boolean isQuick;
+    private final IntFunction<byte[]> arrays;
     private final Queue<ClientCall> queued = new ConcurrentLinkedQueue<>();
     /// The calls that are queued, or that the node has not ended yet, unless the client is quick.
     private final AtomicInteger open = new AtomicInteger();
     /// The calls that are done while their callers have yet to run, unless the client is quick.
     private final AtomicInteger returning = new AtomicInteger();
+    private final AtomicInteger holds = new AtomicInteger();
     private final AtomicBoolean hasLeader = new AtomicBoolean();
     private final CallTimeouts timeouts;
     private final Yielding yielding = new Yielding();
@@ -82,7 +86,10 @@ final class CallClient {
     ///
     /// @param connector connects within a bounded time, or throws
     /// @param silenceNanos how long the node may take before it reads, or before it responds to the engine's call or to a ping
-    CallClient(Callable<Pipe> connector, SessionState state, LongSupplier clock, long silenceNanos, boolean isQuick) {
+    /// @param arrays gives one for a response of some length
+    CallClient(Callable<Pipe> connector, SessionState state, LongSupplier clock, long silenceNanos, boolean isQuick,
+            IntFunction<byte[]> arrays) {
+        this.arrays = arrays;
         this.connector = connector;
         this.state = state;
         this.clock = clock;
@@ -91,8 +98,13 @@ final class CallClient {
         timeouts = new CallTimeouts(this::calls, clock);
     }
 
-    boolean isConnected() {
-        return line != null;
+    /// Comes before a call of the engine that the node may hold back. Its caller may lead meanwhile, so others must send by themselves.
+    void beginHold() {
+        holds.incrementAndGet();
+    }
+
+    void endHold() {
+        holds.decrementAndGet();
     }
 
     boolean awaitsPing() {
@@ -167,7 +179,8 @@ final class CallClient {
     /// Makes a call, and waits for its response. It keeps the interrupt status.
     ///
     /// @param extension gives more time whenever that is up, or zero
-    byte[] call(String provider, long allocation, boolean isUpdate, byte[] request, long timeoutNanos, Supplier<Duration> extension) {
+    ByteBuffer call(String provider, long allocation, boolean isUpdate, ByteBuffer request, long timeoutNanos,
+            Supplier<Duration> extension) {
         BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, isQuick || !Thread.currentThread().isVirtual(),
                 isQuick ? null : returning);
         if (!call.mayLead()) {
@@ -176,7 +189,7 @@ final class CallClient {
             enqueue(call, timeoutNanos);
             if (hasLeader.compareAndSet(false, true)) {
                 call.promote();
-            } else if (!isQuick || isFar) {
+            } else if (!isQuick || isFar || holds.get() > 0) {
                 sendSoon(call.startNanos);
             }
         }
@@ -249,7 +262,7 @@ final class CallClient {
         own.leave();
         if (now != null && isUsable(now)) {
             long startNanos = clock.getAsLong();
-            boolean isTimed = isQuick && !now.hasCalls();
+            boolean isTimed = isQuick && !now.hasCalls() && holds.get() == 0;
             begin(now, startNanos);
             int waiters = now.count() + returning.get();
             Predicate<BlockingCall> poll = call -> (now.tryReceive() && call.isDone()) || now.failure() != null;
@@ -386,7 +399,7 @@ final class CallClient {
     private void connect() {
         try {
             state.requireOpen("call");
-            line = new CallsInFlight(connector.call(), queued, this::countEnd);
+            line = new CallsInFlight(connector.call(), queued, this::countEnd, arrays);
         } catch (Exception | Error e) {
             // A caller that retries at once adds to the queue, and its call deserves an attempt of its own.
             for (int left = queued.size(); left > 0; left--) {

@@ -23,6 +23,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Holds one pipe, and the calls on it that the node has not ended yet. Any thread may send and withdraw, and the leader
@@ -38,6 +39,7 @@ final class CallsInFlight {
 
     private final Queue<ClientCall> queued;
     private final Runnable onEnded;
+    private final IntFunction<byte[]> arrays;
     private final Queue<ClientCall> withdrawn = new ConcurrentLinkedQueue<>();
     /// How often a turn was asked for. The thread that raises it from 0 has the turn.
     private final AtomicInteger turns = new AtomicInteger();
@@ -55,7 +57,9 @@ final class CallsInFlight {
 
     /// @param queued has the calls to send
     /// @param onEnded runs once for each call, when the node no longer counts it and before it completes
-    CallsInFlight(Pipe pipe, Queue<ClientCall> queued, Runnable onEnded) {
+    /// @param arrays gives one for a response of some length
+    CallsInFlight(Pipe pipe, Queue<ClientCall> queued, Runnable onEnded, IntFunction<byte[]> arrays) {
+        this.arrays = arrays;
         this.pipe = pipe;
         this.queued = queued;
         this.onEnded = onEnded;
@@ -173,7 +177,8 @@ final class CallsInFlight {
         if (!hasCalls) {
             hasCalls = true;
         }
-        outbox.put(call, new Request(call.id, call.provider, call.allocation, call.isUpdate, call.payload.length), call.payload);
+        outbox.put(call, new Request(call.id, call.provider, call.allocation, call.isUpdate, call.payloadBytes), call.payload, 0,
+                call.payloadBytes);
     }
 
     /// Tells the node to drop a call that has ended here, unless the node has ended it or never saw it.
@@ -206,7 +211,7 @@ final class CallsInFlight {
             throw new MalformedMessageException("the node responded to call " + frame.call() + ", which is not in flight");
         }
         switch (frame) {
-            case Response response -> call.response = new Assembly(response.payloadBytes());
+            case Response response -> call.response = new Assembly(arrays.apply(response.payloadBytes()), response.payloadBytes());
             case Data data -> {
                 if (call.response == null) {
                     throw new MalformedMessageException("the node sent data for call " + call.id + " before its response");
@@ -219,7 +224,7 @@ final class CallsInFlight {
         }
         Assembly response = call.response;
         if (response != null && response.isComplete()) {
-            remove(call).succeed(response.payload());
+            remove(call).succeed(response.buffer());
         }
         return true;
     }

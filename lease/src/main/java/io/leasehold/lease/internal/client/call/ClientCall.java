@@ -9,6 +9,7 @@ import io.leasehold.lease.internal.call.Outbox;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.time.SystemClock;
+import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ abstract class ClientCall extends Outbox.Transfer {
     final long allocation;
     final boolean isUpdate;
     final byte[] payload;
+    final int payloadBytes;
     final long startNanos;
     volatile long deadlineNanos;
     // Only the holder of its connection's turn uses these two.
@@ -37,17 +39,19 @@ abstract class ClientCall extends Outbox.Transfer {
     @SuppressWarnings("UnusedVariable") // PHASE reads it.
     private volatile Phase phase = Phase.QUEUED;
 
-    ClientCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state) {
+    /// @param payload lies in its array up to its limit, as a result does
+    ClientCall(String provider, long allocation, boolean isUpdate, ByteBuffer payload, SessionState state) {
         this.provider = provider;
         this.allocation = allocation;
         this.isUpdate = isUpdate;
-        this.payload = payload;
+        this.payload = payload.array();
+        payloadBytes = payload.limit();
         this.state = state;
         startNanos = SystemClock.NANOS.getAsLong();
     }
 
     /// Passes on the result, of which one part is `null`. It runs once, and must not block.
-    abstract void complete(byte @Nullable [] result, @Nullable RuntimeException failure);
+    abstract void complete(@Nullable ByteBuffer result, @Nullable RuntimeException failure);
 
     /// Follows its deadline, on the timer's thread, and may do so again.
     abstract void expire();
@@ -76,7 +80,7 @@ abstract class ClientCall extends Outbox.Transfer {
         return PHASE.getAndSet(this, Phase.ENDED) == Phase.SENT;
     }
 
-    final void succeed(byte[] result) {
+    final void succeed(ByteBuffer result) {
         if (PHASE.getAndSet(this, Phase.ENDED) != Phase.ENDED) {
             complete(result, null);
         }

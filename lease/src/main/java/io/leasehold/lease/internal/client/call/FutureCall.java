@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.client.call;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.SessionState;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ final class FutureCall extends ClientCall {
 
     FutureCall(String provider, long allocation, boolean isUpdate, byte[] payload, SessionState state, CallClient client,
             CallbackQueue callbacks) {
-        super(provider, allocation, isUpdate, payload, state);
+        super(provider, allocation, isUpdate, ByteBuffer.wrap(payload), state);
         this.client = client;
         this.callbacks = callbacks;
     }
@@ -43,9 +44,9 @@ final class FutureCall extends ClientCall {
 
     /// The caller's dependent actions must run neither on the leader's thread nor on the timer's.
     @Override
-    void complete(byte @Nullable [] result, @Nullable RuntimeException failure) {
+    void complete(@Nullable ByteBuffer result, @Nullable RuntimeException failure) {
         callbacks.add(() -> {
-            boolean _ = failure == null ? future.complete(result) : future.completeExceptionally(failure);
+            boolean _ = result != null ? future.complete(result.array()) : future.completeExceptionally(failure);
         });
         callbacks.runApart();
     }

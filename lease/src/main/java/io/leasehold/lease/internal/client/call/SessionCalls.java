@@ -12,11 +12,12 @@ import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.lease.internal.resident.SpareArray;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.shared.Threads;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -26,16 +27,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Those of the engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader here.
 public final class SessionCalls {
-    /// A session that is hardly used is done sooner without a further connection.
-    private static final int OPERATIONS_BEFORE_STREAM = 16;
-
     private final Connector connector;
     private final SessionState state;
     private final CallbackQueue callbacks;
     private final CallClient providers;
     private final CallClient engine;
     private final LongAdder started = new LongAdder();
-    private final AtomicLong deferred = new AtomicLong();
+    private final SpareArray spare = new SpareArray();
 
     /// Creates them.
     ///
@@ -46,9 +44,10 @@ public final class SessionCalls {
         this.callbacks = callbacks;
         long silenceNanos = connector.streamTimeout().toNanos();
         providers = new CallClient(() -> connector.hasStreams() ? new StreamPipe(connector.connectStream(false, deadlines.getAsLong()))
-                : new QueuePairPipe(connector.connectCalls(deadlines.getAsLong())), state, SystemClock.NANOS, silenceNanos, false);
+                : new QueuePairPipe(connector.connectCalls(deadlines.getAsLong())), state, SystemClock.NANOS, silenceNanos, false,
+                byte[]::new);
         engine = new CallClient(() -> new StreamPipe(connector.connectStream(true, deadlines.getAsLong())), state, SystemClock.NANOS,
-                silenceNanos, true);
+                silenceNanos, true, spare::take);
     }
 
     /// The caller whose target is the heap or named memory with the id `allocation`.
@@ -118,7 +117,8 @@ public final class SessionCalls {
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension) {
             count(provider, request);
-            return providers.call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), extension);
+            return providers.call(provider, allocation, isUpdate, ByteBuffer.wrap(request), SystemClock.nanosOf(timeout), extension)
+                    .array();
         }
 
         @Override
@@ -137,8 +137,28 @@ public final class SessionCalls {
         }
 
         @Override
-        public boolean isWorthTheStream(int operations) {
-            return engine.isConnected() || deferred.addAndGet(operations) > OPERATIONS_BEFORE_STREAM;
+        public boolean isComplete() {
+            return connector.isOffered(Feature.COMPLETE_CALLS);
+        }
+
+        @Override
+        public long silenceNanos() {
+            return SystemClock.NANOS.getAsLong() - state.provenAliveNanos();
+        }
+
+        @Override
+        public SpareArray spare() {
+            return spare;
+        }
+
+        @Override
+        public ByteBuffer callEngineToWait(String provider, ByteBuffer request, Duration timeout) {
+            engine.beginHold();
+            try {
+                return callEngine(provider, request, true, timeout);
+            } finally {
+                engine.endHold();
+            }
         }
 
         @Override
@@ -147,20 +167,21 @@ public final class SessionCalls {
         }
 
         @Override
-        public byte[] callEngine(String provider, byte[] request, boolean isUpdate, Duration timeout) {
+        public ByteBuffer callEngine(String provider, ByteBuffer request, boolean isUpdate, Duration timeout) {
             if (entrance != null) {
                 started.increment();
-                return entrance.call(allocation, request);
+                return ByteBuffer.wrap(entrance.call(allocation, request));
             }
             try {
                 // A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
-                if (!hasStream || request.length > REQUEST_BYTES_MAX || Threads.isVital()) {
-                    return callAndWait(provider, request, isUpdate, timeout, () -> Duration.ZERO);
+                if (!hasStream || request.limit() > REQUEST_BYTES_MAX || Threads.isVital()) {
+                    started.increment();
+                    return providers.call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), () -> Duration.ZERO);
                 }
                 started.increment();
                 return engine.call(provider, allocation, isUpdate, request, CallClient.UNLIMITED_NANOS, () -> Duration.ZERO);
             } catch (AccessDeniedException _) {
-                return new byte[0];
+                return ByteBuffer.allocate(0);
             }
         }
     }

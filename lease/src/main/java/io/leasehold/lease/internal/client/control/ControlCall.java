@@ -173,6 +173,10 @@ public final class ControlCall {
         return deadlineNanos;
     }
 
+    public long startNanos() {
+        return startNanos;
+    }
+
     public long elapsedNanos() {
         return SystemClock.NANOS.getAsLong() - startNanos;
     }

@@ -491,6 +491,7 @@ public final class ControlChannel {
         }
         call.receivedNanos = call.exchangesClocks() ? clock.localNanos() : 0;
         state.holdings().answered(call.request(), reply);
+        state.noteResponse(call.startNanos());
         if (reply instanceof Failed failed && failed.reason() == Reason.SESSION_ENDED) {
             // Before the caller wakes: a handle tells the end of its session from that of a lease by asking the session.
             onEnded.run();

@@ -37,6 +37,8 @@ public final class SessionState {
     private volatile @Nullable RuntimeException refusal;
     private final AtomicLong heartbeats = new AtomicLong();
     private volatile long heartbeatNanos;
+    private volatile long provenAliveNanos;
+    private boolean hasResponse;
 
     public SessionState(EndpointAddress node) {
         this.node = node;
@@ -52,11 +54,24 @@ public final class SessionState {
     }
 
     /// Notes the response to a heartbeat. Those that have piled up behind a pause of the node count as one.
-    public void noteHeartbeat(long sentNanos, long receivedNanos) {
-        if (heartbeats.get() == 0 || sentNanos - heartbeatNanos >= 0) {
-            heartbeatNanos = receivedNanos;
+    public void noteHeartbeat(long startNanos, long elapsedNanos) {
+        if (heartbeats.get() == 0 || startNanos - heartbeatNanos >= 0) {
+            heartbeatNanos = startNanos + elapsedNanos;
             heartbeats.incrementAndGet();
         }
+    }
+
+    /// Notes the response to any control request. The caller holds the lock of the channel.
+    void noteResponse(long startNanos) {
+        if (!hasResponse || startNanos - provenAliveNanos > 0) {
+            hasResponse = true;
+            provenAliveNanos = startNanos;
+        }
+    }
+
+    /// The latest time of the system's clock after which the node is known to have run.
+    public long provenAliveNanos() {
+        return provenAliveNanos;
     }
 
     /// How often the node has shown that it runs.

@@ -208,7 +208,7 @@ public final class SessionCore implements Informant {
     private void learnClock(ControlCall call, Object reply) {
         if (reply instanceof BeatReply beat) {
             clock.exchange(call.sentNanos, beat.arrivedNanos(), beat.leftNanos(), call.receivedNanos);
-            state.noteHeartbeat(call.sentNanos, call.receivedNanos);
+            state.noteHeartbeat(call.startNanos(), call.elapsedNanos());
         } else if (reply instanceof Notices received) {
             learnClock(call, received.beat());
             notices.deliver(received);

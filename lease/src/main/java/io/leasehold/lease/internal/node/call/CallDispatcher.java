@@ -21,6 +21,7 @@ import io.leasehold.lease.internal.protocol.CallFrame.Response;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.resident.SpareArray;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import java.util.HashMap;
@@ -48,6 +49,7 @@ final class CallDispatcher {
     /// A call stays here until its last frame has left the outbox, so the limit on calls also bounds the outbox.
     private final Map<Long, OpenCall> calls = new HashMap<>();
     private final Outbox outbox = new Outbox();
+    private final SpareArray spare = new SpareArray();
     private final Outbox.Transfer ping = new Outbox.Transfer();
     /// The calls that lack a permit. At most one question is outstanding, so a session cannot flood the control thread. While the Java
     /// heap is short, calls also wait here until the client has taken the long responses of earlier ones.
@@ -131,8 +133,11 @@ final class CallDispatcher {
             throw new MalformedMessageException("call " + request.call() + " is already in flight, or exceeds the limit on calls");
         }
         try {
-            call.reserved = quota.reserveRequest(request.payloadBytes(), providers.copiesOf(request), calls.size());
-            call.assembly = new Assembly(request.payloadBytes());
+            // The engine keeps nothing of a request.
+            byte[] used = permits.isEngine(request.provider()) ? spare.tryTake(request.payloadBytes()) : null;
+            call.reserved = quota.reserveRequest(used != null ? used.length : request.payloadBytes(), providers.copiesOf(request),
+                    calls.size());
+            call.assembly = used != null ? new Assembly(used, request.payloadBytes()) : new Assembly(request.payloadBytes());
             authoriseIfComplete(call, call.assembly);
         } catch (RefusedException e) {
             refuse(call, e);
@@ -214,7 +219,10 @@ final class CallDispatcher {
             if (call.scope == null) {
                 work = leaseAccesses.serve(request.provider(), payload);
             } else if (call.provider == null) {
-                byte[] response = permits.respond(request.allocation(), payload, request.isUpdate());
+                byte[] response = permits.respond(request.allocation(), call.assembly.buffer(), request.isUpdate());
+                if (response != null) {
+                    spare.give(payload);
+                }
                 work = response == null ? null : CompletableFuture.completedFuture(response);
             } else {
                 Permit permit = permits.find(call.scope);

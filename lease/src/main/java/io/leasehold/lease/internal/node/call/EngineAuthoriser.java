@@ -160,6 +160,9 @@ public final class EngineAuthoriser {
     /// Gives the session a permit for the engine of a heap, if it may have one.
     void admit(SessionPermits owner, long allocation) {
         NodeHeap heap = heaps.findHeap(allocation);
+        if (owner.permits().size() == PERMITS_MAX) {
+            owner.permits().forEach(resting -> end(owner, resting, true));
+        }
         if (provider == null || heap == null || owner.session.ended || owner.find(allocation) != null
                 || owner.permits().size() == PERMITS_MAX || !permissions.mayOpen(owner.session, heap.target())) {
             return;
@@ -204,10 +207,11 @@ public final class EngineAuthoriser {
             owner.remove(permit);
             Engine engine = Objects.requireNonNull(engines.get(permit.heap));
             engine.permits.remove(permit);
-            if (engine.permits.isEmpty() && engine.resident.isStateful()) {
-                permit.heap.recallResident();
-            } else if (engine.permits.isEmpty()) {
+            if (engine.permits.isEmpty() && !engine.resident.isStateful()) {
                 detach(permit.heap);
+            } else {
+                // Those that are left may only read, and never give the engine's extents back.
+                permit.heap.recallResident();
             }
         }
     }

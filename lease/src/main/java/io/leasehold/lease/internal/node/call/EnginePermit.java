@@ -11,9 +11,15 @@ import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// Permits one session to call the engine of one heap, and caches whether the access policy lets it write. Thread-safe.
 final class EnginePermit implements EngineHeapLock.Guest {
+    /// A client that only reads has nothing to close, so its permit and the engine stay for so many reviews after its last query.
+    private static final int RESTING_REVIEWS = 30;
+
     final NodeSession session;
     final NodeHeap heap;
     private final EngineHeapLock residence;
@@ -22,7 +28,10 @@ final class EnginePermit implements EngineHeapLock.Guest {
     private final EngineAuthoriser authoriser;
     private volatile boolean isAdmitted = true;
     private volatile boolean mayWrite;
-    private volatile boolean wasReviewed;
+    /// How many reviews it still outlives if its client is idle.
+    private final AtomicInteger reviewsLeft = new AtomicInteger(1);
+    private volatile @Nullable Runnable onChange;
+    private final Runnable waker = () -> Objects.requireNonNull(onChange).run();
 
     EnginePermit(NodeSession session, NodeHeap heap, EngineHeapLock residence, ResidentMemory memory, Resident.Client client,
             EngineAuthoriser authoriser) {
@@ -40,25 +49,56 @@ final class EnginePermit implements EngineHeapLock.Guest {
         int responseAt = response.bytes().position();
         // The permit may end while the engine reads.
         if (isAdmitted && client.tryRead(request, response) && isAdmitted) {
+            outlive(RESTING_REVIEWS);
             return true;
         }
         request.position(requestAt);
         response.bytes().position(responseAt);
-        boolean isIdle;
+        boolean hasClosed;
         residence.enter(this);
         try {
             if (!isAdmitted) {
                 return false;
             }
+            boolean wasIdle = client.isIdle();
             client.serve(request, isUpdate && mayWrite, response);
-            isIdle = client.isIdle();
+            hasClosed = !wasIdle && client.isIdle();
+            if (isUpdate) {
+                residence.wakeWaiters();
+            } else {
+                outlive(RESTING_REVIEWS);
+            }
         } finally {
             residence.leave();
         }
-        if (isIdle) {
+        if (hasClosed) {
             authoriser.endSoonIfIdle(this);
         }
         return true;
+    }
+
+    private void outlive(int reviews) {
+        if (reviewsLeft.get() < reviews) {
+            reviewsLeft.set(reviews);
+        }
+    }
+
+    /// Whether a request that has waited for `heldNanos` is to wait on. If so, `onNextUpdate` runs after the heap's next called update.
+    boolean mustWait(ByteBuffer request, long heldNanos, Runnable onNextUpdate) {
+        if (client.holdNanos(request) <= heldNanos) {
+            return false;
+        }
+        residence.enter(this);
+        try {
+            if (!isAdmitted || !mayWrite || client.isReady(request)) {
+                return false;
+            }
+            onChange = onNextUpdate;
+            residence.addWaiter(waker);
+            return true;
+        } finally {
+            residence.leave();
+        }
     }
 
     /// Returns what `work` does, or false without running it if the permit has ended or may not write.
@@ -68,9 +108,7 @@ final class EnginePermit implements EngineHeapLock.Guest {
             if (!isAdmitted || !mayWrite) {
                 return false;
             }
-            if (wasReviewed) {
-                wasReviewed = false;
-            }
+            outlive(1);
             return NoInline.test(work, memory);
         } finally {
             residence.leave();
@@ -93,11 +131,9 @@ final class EnginePermit implements EngineHeapLock.Guest {
         mayWrite = may && !heap.users().isSealed();
     }
 
-    /// Notes a review, and returns whether there was an earlier one since the last visit.
+    /// Notes a review, and returns whether the session has not come back for long.
     boolean review() {
-        boolean before = wasReviewed;
-        wasReviewed = true;
-        return before;
+        return reviewsLeft.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
     }
 
     /// Returns whether it has ended now. The engine does nothing more for the session afterwards.
@@ -107,6 +143,7 @@ final class EnginePermit implements EngineHeapLock.Guest {
             if (isAdmitted && (!onlyIfIdle || client.isIdle())) {
                 isAdmitted = false;
                 client.close();
+                residence.removeWaiter(waker);
             }
         });
         return wasAdmitted && !isAdmitted;

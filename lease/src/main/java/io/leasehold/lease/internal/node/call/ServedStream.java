@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node.call;
 
+import com.google.common.base.Verify;
 import io.leasehold.lease.internal.call.FrameStream;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.Charge;
@@ -15,6 +16,7 @@ import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.Penalty;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.SelectionKey;
 import java.util.List;
 import java.util.Objects;
@@ -30,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// Serves one stream of a session. Only the thread of its [StreamLoop] uses it, apart from the methods of [ServedConnection].
 ///
 /// A turn reads once, runs the requests that have come, and writes once. A stream for the engine shares its loop with other sessions. It
-/// serves a request where that lies in the buffer, and takes none while a response is unsent. So a client that does not read costs the node
-/// only the two buffers.
+/// serves a request where that lies in the buffer, and takes none while a short response is unsent. So a client that does not read costs
+/// the node only its buffers, which count in the ledger.
 final class ServedStream implements ServedConnection {
 
     /// A turn ends after so much time, and leaves the other requests to the next.
@@ -53,6 +55,12 @@ final class ServedStream implements ServedConnection {
     private final AtomicBoolean hasTasks = new AtomicBoolean();
     private final AtomicBoolean isStopped = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final LongResponses longResponses;
+    private final HeldRequests held = new HeldRequests();
+    private final HeldRequests.Review heldReview = this::tryServeHeld;
+    /// Any thread may run it.
+    private final Runnable onChange = () -> execute(this::noteHeldDue);
+    private boolean isHeldDue;
     private boolean hasFrame;
     private int unansweredBytes;
     // The loop keeps these.
@@ -68,7 +76,8 @@ final class ServedStream implements ServedConnection {
         this.loop = loop;
         this.permits = permits;
         this.clock = clock;
-        frames = new FrameStream(stream);
+        frames = new FrameStream(stream, permits.payer()::mayBuffer);
+        longResponses = new LongResponses(frames.out(), permits.payer().budget());
         engineCall = engine == null ? null : new WholeCall(engine);
         buffers = permits.payer().charge(Purpose.CALLS, "");
         dispatcher = dispatchers.apply(this);
@@ -82,6 +91,9 @@ final class ServedStream implements ServedConnection {
                 task.run();
             }
         }
+        if (isHeldDue && mayRead()) {
+            isHeldDue = !held.review(heldReview, this::hasRoom, clock.getAsLong());
+        }
         boolean hasWritten = hasOutput() && write();
         if (!mayRead() || (!hasFrame && !NoInline.test(FrameStream::read, frames))) {
             return hasWritten;
@@ -92,11 +104,25 @@ final class ServedStream implements ServedConnection {
     }
 
     private boolean hasOutput() {
-        return frames.isWriting() || !dispatcher.outbox().isEmpty();
+        return frames.isWriting() || !dispatcher.outbox().isEmpty() || !longResponses.outbox().isEmpty();
+    }
+
+    /// Whether a turn may add another response.
+    private boolean hasRoom() {
+        return frames.out().bytes().position() < FrameStream.BATCH_BYTES && !dispatcher.isBusy() && !longResponses.isFull();
+    }
+
+    boolean holdsRequests() {
+        return !held.isEmpty();
+    }
+
+    /// Has the next turn look at the requests that wait.
+    void noteHeldDue() {
+        isHeldDue = holdsRequests();
     }
 
     private boolean mayRead() {
-        return engineCall == null || (!frames.isWriting() && !dispatcher.isBusy());
+        return engineCall == null || (!frames.isWriting() && hasRoom());
     }
 
     private void serveFrames() throws MalformedMessageException {
@@ -107,8 +133,7 @@ final class ServedStream implements ServedConnection {
             if (engineCall != null && served > 0) {
                 long nowNanos = clock.getAsLong();
                 firstNanos = served == 1 ? nowNanos : firstNanos;
-                if (nowNanos - firstNanos > TURN_NANOS || frames.out().bytes().position() >= FrameStream.BATCH_BYTES
-                        || dispatcher.isBusy()) {
+                if (nowNanos - firstNanos > TURN_NANOS || !hasRoom()) {
                     break;
                 }
             }
@@ -130,15 +155,45 @@ final class ServedStream implements ServedConnection {
             return false;
         }
         int end = bytes.limit();
-        call.beginResponse(frames.out());
-        boolean isServed = permits.serve(call.allocation(), bytes, call.isUpdate(), frames.out());
-        if (isServed) {
-            call.endResponse(frames.out());
-        } else {
-            call.discardResponse(frames.out());
+        boolean isHeld = mustWait(call, bytes, 0) && held.tryAdd(bytes, start, end, clock.getAsLong());
+        if (isHeld) {
+            loop.noteHolder(this);
         }
-        bytes.limit(limit).position(isServed ? end : start);
-        return isServed;
+        boolean isTaken = isHeld || respond(call, bytes);
+        bytes.limit(limit).position(isTaken ? end : start);
+        return isTaken;
+    }
+
+    private boolean mustWait(WholeCall call, ByteBuffer request, long heldNanos) {
+        return call.isUpdate() && permits.mustWait(call.allocation(), request, heldNanos, onChange);
+    }
+
+    /// Returns false if the session lacks its permit.
+    private boolean respond(WholeCall call, ByteBuffer request) {
+        call.beginResponse(frames.out());
+        if (!permits.serve(call.allocation(), request, call.isUpdate(), frames.out())) {
+            call.discardResponse(frames.out());
+            return false;
+        }
+        if (!longResponses.tryTake(call)) {
+            call.endResponse(frames.out());
+        }
+        return true;
+    }
+
+    private boolean tryServeHeld(ByteBuffer request, long heldNanos) throws MalformedMessageException {
+        WholeCall call = Objects.requireNonNull(engineCall);
+        Verify.verify(call.tryRead(request));
+        if (mustWait(call, request, heldNanos)) {
+            return false;
+        }
+        if (!respond(call, request)) {
+            request.clear().order(ByteOrder.LITTLE_ENDIAN);
+            while (request.hasRemaining()) {
+                dispatch(CallCodec.decodeFrame(request));
+            }
+        }
+        return true;
     }
 
     private void dispatch(CallFrame frame) throws MalformedMessageException {
@@ -155,7 +210,7 @@ final class ServedStream implements ServedConnection {
             unansweredBytes = 0;
             dispatcher.receive(new CallFrame.Ping(0));
         }
-        boolean hasWritten = frames.write(dispatcher.outbox());
+        boolean hasWritten = frames.write(dispatcher.outbox().isEmpty() ? longResponses.outbox() : dispatcher.outbox());
         unansweredBytes = hasWritten ? 0 : unansweredBytes;
         chargeBuffers();
         if (hasWritten && buffers.bytes() > 0 && !permits.payer().mayBuffer(buffers.bytes())) {
@@ -168,10 +223,16 @@ final class ServedStream implements ServedConnection {
     private void chargeBuffers() {
         Budget budget = permits.payer().budget();
         long bytes = budget.arrayBytes(frames.in().bytes().capacity()) + budget.arrayBytes(frames.out().bytes().capacity())
-                - 2 * budget.arrayBytes(FrameStream.USUAL_BYTES);
+                - 2 * budget.arrayBytes(FrameStream.USUAL_BYTES) + longResponses.heapBytes()
+                + (frames.out().spareBytes() == 0 ? 0 : budget.arrayBytes(frames.out().spareBytes()));
         if (bytes != buffers.bytes()) {
             buffers.set(bytes);
+            loop.noteGrownBuffers();
         }
+    }
+
+    boolean hasGrownBuffers() {
+        return buffers.bytes() > 0;
     }
 
     /// Has the selector watch the stream, unless there is something to do now.
@@ -179,7 +240,7 @@ final class ServedStream implements ServedConnection {
         boolean writes = hasOutput();
         int operations = 0;
         if (writes || mayRead()) {
-            operations = hasFrame && mayRead() ? 0 : stream.prepareWait(mayRead(), writes);
+            operations = (hasFrame || isHeldDue) && mayRead() ? 0 : stream.prepareWait(mayRead(), writes);
             if (operations == 0) {
                 return false;
             }

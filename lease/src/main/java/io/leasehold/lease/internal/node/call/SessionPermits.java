@@ -123,20 +123,26 @@ final class SessionPermits implements Entrance {
         return isServed;
     }
 
+    /// See [EnginePermit#mustWait].
+    boolean mustWait(long allocation, ByteBuffer request, long heldNanos, Runnable onChange) {
+        EnginePermit permit = find(allocation);
+        return permit != null && permit.mustWait(request, heldNanos, onChange);
+    }
+
     /// The session's principal.
     Payer payer() {
         return session.account.payer();
     }
 
     /// Serves a request, or returns `null` if the policy has to be asked first.
-    byte @Nullable [] respond(long allocation, byte[] request, boolean isUpdate) {
-        GrowingBuffer response = new GrowingBuffer(RESPONSE_BYTES);
-        return serve(allocation, ByteBuffer.wrap(request), isUpdate, response)
+    byte @Nullable [] respond(long allocation, ByteBuffer request, boolean isUpdate) {
+        GrowingBuffer response = new GrowingBuffer(RESPONSE_BYTES, bytes -> payer().mayBuffer(2 * bytes));
+        return serve(allocation, request.duplicate().rewind(), isUpdate, response)
                 ? Arrays.copyOf(response.bytes().array(), response.bytes().position()) : null;
     }
 
     @Override
-    public byte[] call(long allocation, byte[] request) {
+    public byte[] call(long allocation, ByteBuffer request) {
         byte[] response = respond(allocation, request, true);
         if (response == null) {
             awaitDecision(allocation);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -29,6 +30,8 @@ final class StreamLoop {
     /// While only shared memory is busy, the loop makes system calls once in so many rounds.
     private static final int ROUNDS_PER_SELECT = 32;
     private static final long SHRINK_NANOS = 1_000_000_000;
+    /// Nothing announces a one-sided write, so the loop looks at the requests that wait so often.
+    private static final long HOLD_POLL_MILLIS = 1;
 
     private final LongSupplier clock;
     private final boolean isShared;
@@ -40,14 +43,18 @@ final class StreamLoop {
     private final Set<ServedStream> streams = new HashSet<>();
     /// Those that get a turn without the selector.
     private final List<ServedStream> awake = new ArrayList<>();
+    /// Those that may have requests that wait.
+    private final Set<ServedStream> holders = new HashSet<>();
     private final Consumer<SelectionKey> onSelected = this::selected;
     private final Yielding yielding = new Yielding();
     private long patienceNanos = PATIENCE_MIN_NANOS;
     private long busyNanos;
     private long socketBusyNanos;
     private long shrunkNanos;
+    private long holdPolledNanos;
     private int rounds;
     private boolean areCoresBusy;
+    private boolean hasGrownBuffers;
 
     /// @param isShared false for a loop that ends with its first stream
     StreamLoop(String name, LongSupplier clock, boolean isShared) throws IOException {
@@ -57,6 +64,7 @@ final class StreamLoop {
         busyNanos = clock.getAsLong();
         socketBusyNanos = busyNanos;
         shrunkNanos = busyNanos;
+        holdPolledNanos = busyNanos;
         thread = Threads.daemon(name).unstarted(this::run);
         try {
             thread.start();
@@ -82,6 +90,16 @@ final class StreamLoop {
     /// Gives a stream a turn.
     void wakeSoon(ServedStream served) {
         execute(() -> wake(served));
+    }
+
+    /// Only the loop's thread calls it.
+    void noteHolder(ServedStream served) {
+        holders.add(served);
+    }
+
+    /// Has the loop wake up to give a stream's buffers back. Only its thread calls this.
+    void noteGrownBuffers() {
+        hasGrownBuffers = true;
     }
 
     void dropSoon(ServedStream served) {
@@ -119,6 +137,10 @@ final class StreamLoop {
 
     private void round() throws IOException {
         long nowNanos = clock.getAsLong();
+        if (!holders.isEmpty() && nowNanos - holdPolledNanos >= TimeUnit.MILLISECONDS.toNanos(HOLD_POLL_MILLIS)) {
+            holdPolledNanos = nowNanos;
+            pollHolders();
+        }
         boolean hasWorked = visit(nowNanos);
         boolean pollsSockets = awake.isEmpty() || nowNanos - socketBusyNanos < PATIENCE_MAX_NANOS || ++rounds % ROUNDS_PER_SELECT == 0;
         if (hasWorked) {
@@ -135,6 +157,14 @@ final class StreamLoop {
             selector.selectNow(onSelected);
         } else {
             Thread.onSpinWait();
+        }
+    }
+
+    private void pollHolders() {
+        holders.removeIf(served -> served.key == null || !served.holdsRequests());
+        for (ServedStream served : holders) {
+            served.noteHeldDue();
+            wake(served);
         }
     }
 
@@ -184,11 +214,13 @@ final class StreamLoop {
         if (nowNanos - shrunkNanos > SHRINK_NANOS) {
             shrunkNanos = nowNanos;
             streams.stream().filter(served -> nowNanos - served.busyNanos > SHRINK_NANOS).forEach(ServedStream::shrink);
+            hasGrownBuffers = streams.stream().anyMatch(ServedStream::hasGrownBuffers);
         }
         // A poll of the selector may have consumed the wake-up that belongs to a task.
         if (awake.isEmpty() && tasks.isEmpty() && !isClosed) {
             patienceNanos = Math.max(PATIENCE_MIN_NANOS, patienceNanos / 2);
-            selector.select(onSelected);
+            selector.select(onSelected, !holders.isEmpty() ? HOLD_POLL_MILLIS
+                    : hasGrownBuffers ? TimeUnit.NANOSECONDS.toMillis(SHRINK_NANOS) : 0);
         } else {
             selector.selectNow(onSelected);
         }

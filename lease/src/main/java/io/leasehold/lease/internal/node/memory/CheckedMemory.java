@@ -156,9 +156,9 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
     }
 
     @Override
-    public void write(long address, byte[] from, int length) {
+    public void write(long address, byte[] from, int at, int length) {
         requireLocks();
-        memory.write(checked(address, length), from, length);
+        memory.write(checked(address, length), from, at, length);
     }
 
     @Override

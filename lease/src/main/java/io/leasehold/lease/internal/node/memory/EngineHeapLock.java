@@ -9,7 +9,9 @@ import io.leasehold.rdma.internal.shared.MountedLock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
@@ -52,6 +54,7 @@ public final class EngineHeapLock {
     private boolean hasWaited;
     private @Nullable Guest guest;
     private boolean isCollecting;
+    private final Set<Runnable> waiters = new LinkedHashSet<>();
 
     EngineHeapLock(NodeHeap heap, Executor controlThread, boolean isSweeping) {
         this.heap = heap;
@@ -97,6 +100,22 @@ public final class EngineHeapLock {
     /// Whether a request waits for its turn.
     public boolean isAwaited() {
         return serving.hasQueuedThreads();
+    }
+
+    /// Has the next [#wakeWaiters] run an action, which must not block. The caller of these three methods holds the gate.
+    public void addWaiter(Runnable waiter) {
+        waiters.add(waiter);
+    }
+
+    public void removeWaiter(Runnable waiter) {
+        waiters.remove(waiter);
+    }
+
+    public void wakeWaiters() {
+        if (!waiters.isEmpty()) {
+            waiters.forEach(Runnable::run);
+            waiters.clear();
+        }
     }
 
     public void leave() {

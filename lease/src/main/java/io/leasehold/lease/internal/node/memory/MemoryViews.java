@@ -54,7 +54,7 @@ final class MemoryViews {
         bytes[view(offset)].get((int) offset & IN_VIEW, into, at, length);
     }
 
-    void write(long offset, byte[] from, int length) {
-        bytes[view(offset)].put((int) offset & IN_VIEW, from, 0, length);
+    void write(long offset, byte[] from, int at, int length) {
+        bytes[view(offset)].put((int) offset & IN_VIEW, from, at, length);
     }
 }

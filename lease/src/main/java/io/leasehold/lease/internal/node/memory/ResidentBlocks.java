@@ -21,6 +21,8 @@ final class ResidentBlocks {
     private final RangeStack[] extents = {new RangeStack(), new RangeStack()};
     /// By their granules.
     private final @Nullable RangeStack[] warm = new RangeStack[WARM_GRANULES_MAX + 1];
+    /// The last block that was too long for those. Without it, each overwrite of a long value would wait for the control thread.
+    private final RangeStack warmLong = new RangeStack();
     private final RangeStack retired = new RangeStack();
     private long warmBytes;
     private long extentBytes = EXTENT_BYTES_MIN;
@@ -46,6 +48,14 @@ final class ResidentBlocks {
             warmBytes -= bytes;
             retired.push(RangeStack.offset(same.pop()), bytes);
         }
+        if (kind == HeapKind.DATA && bytes / GRANULE > WARM_GRANULES_MAX && warmLong.size() > 0) {
+            // A much shorter block would cut it up.
+            long length = RangeStack.lengthBytes(warmLong.peek());
+            Allocation chunk = chunks.find(RangeStack.offset(warmLong.peek()), length);
+            if (length >= bytes && length - bytes <= bytes / 8 && chunk != null && !chunk.isLeased()) {
+                return warmLong;
+            }
+        }
         RangeStack unused = extents(kind);
         while (unused.size() > 0) {
             if (RangeStack.lengthBytes(unused.peek()) >= bytes) {
@@ -69,10 +79,10 @@ final class ResidentBlocks {
             return -1;
         }
         long range = source.pop();
-        if (source != extents(kind)) {
+        if (source != extents(kind) && source != warmLong) {
             warmBytes -= bytes;
         } else if (RangeStack.lengthBytes(range) > bytes) {
-            source.push(RangeStack.offset(range) + bytes, RangeStack.lengthBytes(range) - bytes);
+            (source == warmLong ? retired : source).push(RangeStack.offset(range) + bytes, RangeStack.lengthBytes(range) - bytes);
         }
         return RangeStack.offset(range);
     }
@@ -80,8 +90,13 @@ final class ResidentBlocks {
     void retire(Allocation chunk, long offset, long bytes) {
         boolean isData = chunk.use() instanceof Allocation.Use.HeapChunk use && use.kind() == HeapKind.DATA;
         boolean isYielding = chunk.chunk != null && chunk.chunk.isYielding;
-        if (!isData || isYielding || chunk.isLeased() || isSweeping || bytes / GRANULE > WARM_GRANULES_MAX) {
+        if (!isData || isYielding || chunk.isLeased() || isSweeping) {
             retired.push(offset, bytes);
+            return;
+        }
+        if (bytes / GRANULE > WARM_GRANULES_MAX) {
+            warmLong.moveAllTo(retired);
+            warmLong.push(offset, bytes);
             return;
         }
         if (warmBytes > extentBytesMax) {
@@ -135,6 +150,7 @@ final class ResidentBlocks {
     /// As [#takeRetired()], with all else that the engine holds.
     long[] takeAll() {
         retireWarm();
+        warmLong.moveAllTo(retired);
         for (RangeStack stack : extents) {
             stack.moveAllTo(retired);
         }

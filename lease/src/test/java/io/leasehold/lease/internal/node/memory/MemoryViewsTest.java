@@ -30,7 +30,7 @@ final class MemoryViewsTest {
                 views.read(offset, bytes, 0, bytes.length);
                 views.setWord(offset + 8, 2);
                 assertThat(memory.get(JAVA_LONG, offset + 8)).isEqualTo(2);
-                views.write(offset, bytes, bytes.length);
+                views.write(offset, bytes, 0, bytes.length);
                 views.read(offset, words, 0, 2);
 
                 assertThat(words).containsExactly(offset, 1);

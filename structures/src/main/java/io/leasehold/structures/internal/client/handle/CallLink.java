@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -29,15 +30,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Carries the calls of one attachment to the structure's `Service` at the node. Thread-safe.
 ///
-/// By default a handle calls wherever its session has a stream, except that over shared memory a handle that only reads single keys
-/// does so one-sidedly. A call is only a shortcut: whatever fails without effect is left to the one-sided engine, which waits, sweeps and
-/// reports. The exception is the [required][#required] link of a structure that only the node writes.
+/// An attachment chooses its path once: by default it calls wherever its session has a stream. A call that fails without effect is left to
+/// the one-sided engine, which waits, sweeps and reports. The exception is the [required][#required] link of a structure that only the node
+/// writes.
 public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
     private static final int OPERATIONS_AFTER_DECLINE = 16;
     private static final int OPERATIONS_AFTER_REFUSAL = 256;
-    /// Over shared memory so many reads after a write are calls too. Mixing the two paths would keep two threads of the node polling.
-    private static final int READS_AFTER_WRITE = 64;
+    /// An update is preceded by a question if the node has not been heard for so long. A writer sends a heartbeat every 250 ms.
+    private static final long SILENCE_NANOS_MAX = 750_000_000;
     /// A 0.2.0 node tries an operation for a second, and may wait for memory besides.
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
@@ -119,6 +120,16 @@ public final class CallLink {
         return route != null && route.caller.isCurrent();
     }
 
+    /// Whether the attachment ever calls, and its node knows the operations that 0.4.0 lacks.
+    public boolean isComplete() {
+        return route != null && route.isComplete;
+    }
+
+    /// Whether calls are the attachment's path.
+    public boolean isChosen() {
+        return route != null && route.isChosen;
+    }
+
     /// Whether the node has a handle for the attachment now.
     public boolean isOpen() {
         return route != null && route.handle.get() != 0;
@@ -126,7 +137,7 @@ public final class CallLink {
 
     /// Counts operations, and returns whether they should be called.
     public boolean isReady(boolean writes, int operations) {
-        return route != null && route.isShortcut && route.isReady(writes, operations);
+        return route != null && route.isChosen && route.isReady(writes, operations);
     }
 
     /// A request that has room for its header before the position, and for `bytes` of operations behind it.
@@ -134,17 +145,38 @@ public final class CallLink {
         return ByteBuffer.allocate(StructureCalls.headerBytes(isUpdate) + bytes).position(StructureCalls.headerBytes(isUpdate));
     }
 
+    /// As [#newRequest], for one that may be long. Its sender has to fill all of it, and should [#recycle] it.
+    public ByteBuffer newLongRequest(boolean isUpdate, int bytes) {
+        int lengthBytes = StructureCalls.headerBytes(isUpdate) + bytes;
+        return ByteBuffer.wrap(Objects.requireNonNull(route).caller.spare().take(lengthBytes), StructureCalls.headerBytes(isUpdate), bytes);
+    }
+
+    /// Takes back a request that has its results, or results of which nothing is kept.
+    public void recycle(ByteBuffer message) {
+        Objects.requireNonNull(route).caller.spare().give(message.array());
+    }
+
     /// Has the node run the operations of a [#newRequest], after [#isReady].
     ///
     /// @return the results; `null` if the operations had no effect, and the caller has to run them
     /// @throws OutcomeUnknownException if they may have taken effect
     public @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
-        return route == null ? null : route.call(request, isUpdate);
+        return route == null ? null : route.call(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY);
+    }
+
+    /// As [#newRequest] for an update that a [complete][#isComplete] node may hold back for so long, until it would have an effect.
+    public static ByteBuffer newWait(long holdNanos, int bytes) {
+        return newRequest(true, Integer.BYTES + bytes).putInt((int) TimeUnit.NANOSECONDS.toMicros(holdNanos));
+    }
+
+    /// As [#call], for a [#newWait].
+    public @Nullable ByteBuffer callToWait(ByteBuffer request) {
+        return Objects.requireNonNull(route).call(request, StructureCalls.WAIT);
     }
 
     /// Has the node open a handle for a required link, in place of [#isReady], and returns whether there is one.
     public boolean open() {
-        return Objects.requireNonNull(route).openNow();
+        return Objects.requireNonNull(route).openNow(true);
     }
 
     /// As [#call] on a required link, again and again until the node has run the operations or the handle's timeout has passed.
@@ -189,7 +221,7 @@ public final class CallLink {
         return route == null ? 0 : route.memory.grants();
     }
 
-    /// Leaves the next operations to the one-sided engine, since the node has declined some.
+    /// Leaves the next operations to the one-sided engine, since the node has declined some and is likely to go on doing so.
     public void backOff() {
         if (route != null) {
             route.skipped.set(OPERATIONS_AFTER_DECLINE);
@@ -207,49 +239,46 @@ public final class CallLink {
         final LeasedMemory memory;
         final ResidentCaller caller;
         final boolean hasEngine;
-        final boolean isShortcut;
-        final boolean callsAllReads;
+        final boolean isComplete;
+        final boolean isChosen;
         /// How many operations are still to run one-sidedly.
         final AtomicInteger skipped = new AtomicInteger();
         /// The node's number for the handle; 0 for none.
         final AtomicLong handle = new AtomicLong();
         final Semaphore opening = new Semaphore(1);
         final Pool<Lane> freeLanes = new Pool<>(StructureCalls.LANES);
+        final Semaphore lanesLeft = new Semaphore(StructureCalls.LANES);
         final AtomicInteger lanes = new AtomicInteger();
-        /// Threads may overwrite each other's updates, which only moves a change of path.
-        int readsLeft;
-        /// Whether it has not yet tried a call, for which the session may have to connect.
-        volatile boolean awaitsStream = true;
+        /// When the node has last responded to the question whether it runs, by the memory's clock.
+        volatile long probedNanos;
 
         Route(LeasedMemory memory, ResidentCaller caller) {
             this.memory = memory;
             this.caller = caller;
             hasEngine = caller.hasEngine();
-            isShortcut = isForced() || (path == AccessPath.AUTOMATIC && caller.hasStream());
-            callsAllReads = isForced() || memory.rootHeap().prefersCalls();
+            isComplete = caller.isComplete();
+            isChosen = isForced() || (path == AccessPath.AUTOMATIC && caller.hasStream());
+            probedNanos = memory.clock().getAsLong() - SILENCE_NANOS_MAX;
         }
 
         boolean isReady(boolean writes, int operations) {
-            if (!callsAllReads) {
-                if (!writes && operations == 1 && readsLeft <= 0) {
-                    return false;
-                }
-                readsLeft = writes ? READS_AFTER_WRITE : Math.max(0, readsLeft - operations);
-            }
-            if (!isForced() && (awaitsStream ? !caller.isWorthTheStream(operations)
-                    : skipped.get() > 0 && skipped.addAndGet(-operations) >= 0)) {
+            if (!isForced() && skipped.get() > 0 && skipped.addAndGet(-operations) >= 0) {
                 return false;
             }
-            if (handle.get() == 0 && !isForced() && opening.tryAcquire()) {
-                open();
-            }
-            return isForced() ? openNow() : handle.get() != 0;
+            return (isComplete && !writes) || openNow(isForced());
         }
 
-        boolean openNow() {
+        /// @param insists whether to ask even if another thread has just done so in vain
+        boolean openNow(boolean insists) {
             if (handle.get() == 0) {
                 opening.acquireUninterruptibly();
-                open();
+                try {
+                    if (insists || skipped.get() <= 0) {
+                        open();
+                    }
+                } finally {
+                    opening.release();
+                }
             }
             return handle.get() != 0;
         }
@@ -257,13 +286,12 @@ public final class CallLink {
         private void open() {
             try {
                 if (handle.get() == 0) {
-                    awaitsStream = false;
                     skipped.set(0);
-                    byte[] request = ByteBuffer.allocate(2 + description.length).put(StructureCalls.VERSION).put(StructureCalls.OPEN)
-                            .put(description).array();
-                    byte[] response = caller.callEngine(StructureCalls.PROVIDER, request, false, CALL_TIMEOUT);
+                    ByteBuffer request = ByteBuffer.allocate(2 + description.length).put(StructureCalls.VERSION).put(StructureCalls.OPEN)
+                            .put(description);
+                    ByteBuffer response = caller.callEngine(StructureCalls.PROVIDER, request, false, CALL_TIMEOUT);
                     if (statusOf(response) == StructureCalls.DONE) {
-                        handle.set(ByteBuffer.wrap(response).getLong(1));
+                        handle.set(response.getLong(1));
                     } else {
                         skipped.set(OPERATIONS_AFTER_REFUSAL);
                     }
@@ -271,21 +299,19 @@ public final class CallLink {
             } catch (LeaseException e) {
                 LOG.log(Level.DEBUG, "the node did not open a handle, so operations stay one-sided for now", e);
                 skipped.set(OPERATIONS_AFTER_REFUSAL);
-            } finally {
-                opening.release();
             }
         }
 
-        private static byte statusOf(byte[] response) {
-            return response.length == 0 ? StructureCalls.NO_HANDLE : response[0];
+        private static byte statusOf(ByteBuffer response) {
+            return response.limit() == 0 ? StructureCalls.NO_HANDLE : response.get(0);
         }
 
         void closeHandle() {
             long number = handle.getAndSet(0);
             if (number != 0 && memory.isConnected()) {
                 try {
-                    byte[] request = newRequest(false, 0).rewind().put(StructureCalls.VERSION).put(StructureCalls.CLOSE).putLong(number)
-                            .array();
+                    ByteBuffer request = newRequest(false, 0).rewind().put(StructureCalls.VERSION).put(StructureCalls.CLOSE)
+                            .putLong(number);
                     caller.callEngine(StructureCalls.PROVIDER, request, false, CLOSE_TIMEOUT);
                 } catch (LeaseException e) {
                     LOG.log(Level.DEBUG, "the node keeps a handle until the session ends", e);
@@ -293,14 +319,19 @@ public final class CallLink {
             }
         }
 
-        @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
-            memory.prepareCall(isUpdate);
+        @Nullable ByteBuffer call(ByteBuffer request, byte type) {
+            if (type != StructureCalls.QUERY) {
+                memory.prepareUpdate();
+                if (caller.silenceNanos() > SILENCE_NANOS_MAX && !isResponding()) {
+                    return null;
+                }
+            }
             long number = handle.get();
-            request.rewind().put(StructureCalls.VERSION).put(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY).putLong(number);
-            byte[] response = isUpdate ? update(request) : exchange(StructureCalls.arrayOf(request), false);
+            request.rewind().put(StructureCalls.VERSION).put(type).putLong(number);
+            ByteBuffer response = type == StructureCalls.QUERY ? exchange(request) : update(request);
             byte status = statusOf(response);
             if (status == StructureCalls.DONE) {
-                return ByteBuffer.wrap(response).position(1);
+                return response.position(1);
             }
             if (status == StructureCalls.IN_DOUBT) {
                 throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
@@ -308,50 +339,81 @@ public final class CallLink {
             if (status == StructureCalls.NO_HANDLE) {
                 handle.compareAndSet(number, 0);
             }
-            backOff();
+            if (!isComplete || status == StructureCalls.NO_HANDLE) {
+                backOff();
+            }
             return null;
         }
 
-        private byte[] update(ByteBuffer request) {
-            Lane lane = freeLanes.take();
-            if (lane == null) {
-                int number = lanes.getAndUpdate(count -> Math.min(StructureCalls.LANES, count + 1));
-                if (number == StructureCalls.LANES) {
-                    return new byte[] {StructureCalls.DECLINED};
-                }
-                lane = new Lane(number);
+        /// Some way into an outage, or after a pause of this process, an update thus fails without effect instead of being in doubt.
+        private boolean isResponding() {
+            long nowNanos = memory.clock().getAsLong();
+            if (nowNanos - probedNanos < SILENCE_NANOS_MAX) {
+                return true;
             }
             try {
-                return exchange(StructureCalls.arrayOf(request.put((byte) lane.number).putLong(++lane.sequence)), true);
+                ByteBuffer _ = caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1).put(StructureCalls.VERSION), false,
+                        CALL_TIMEOUT);
+                probedNanos = nowNanos;
+                return true;
+            } catch (LeaseException _) {
+                backOff();
+                return false;
+            }
+        }
+
+        private ByteBuffer update(ByteBuffer request) {
+            lanesLeft.acquireUninterruptibly();
+            Lane lane = takeLane();
+            try {
+                return exchange(request.put((byte) lane.number).putLong(++lane.sequence));
             } finally {
                 while (!freeLanes.give(lane)) {
                     // There is a place for each lane, but others have moved during the search.
                     Thread.onSpinWait();
                 }
+                lanesLeft.release();
             }
         }
 
-        private byte[] send(byte[] request, boolean isUpdate) {
-            return caller.callEngine(StructureCalls.PROVIDER, request, isUpdate, CALL_TIMEOUT);
+        /// The caller's permit stands for a lane that is free or not made yet, which a search may miss while others move.
+        private Lane takeLane() {
+            while (true) {
+                Lane free = freeLanes.take();
+                if (free != null) {
+                    return free;
+                }
+                int number = lanes.getAndUpdate(count -> Math.min(StructureCalls.LANES, count + 1));
+                if (number < StructureCalls.LANES) {
+                    return new Lane(number);
+                }
+                Thread.onSpinWait();
+            }
         }
 
-        private byte[] exchange(byte[] request, boolean isUpdate) {
+        private ByteBuffer send(ByteBuffer request) {
+            return request.get(1) == StructureCalls.WAIT ? caller.callEngineToWait(StructureCalls.PROVIDER, request, CALL_TIMEOUT)
+                    : caller.callEngine(StructureCalls.PROVIDER, request, request.get(1) == StructureCalls.UPDATE, CALL_TIMEOUT);
+        }
+
+        private ByteBuffer exchange(ByteBuffer request) {
             try {
-                return send(request, isUpdate);
+                return send(request);
             } catch (OutcomeUnknownException e) {
                 return repeat(request, e);
             } catch (LeaseException _) {
-                return new byte[] {StructureCalls.DECLINED};
+                backOff();
+                return ByteBuffer.allocate(1).put(StructureCalls.DECLINED);
             }
         }
 
         /// Sends an update again until the node says what became of it, as long as the session lives.
-        private byte[] repeat(byte[] request, OutcomeUnknownException lost) {
+        private ByteBuffer repeat(ByteBuffer request, OutcomeUnknownException lost) {
             RetryDeadline deadline = timeout.start(memory, "a call");
             int attempts = 0;
             do {
                 try {
-                    byte[] response = send(request, true);
+                    ByteBuffer response = send(request);
                     if (statusOf(response) == StructureCalls.NO_HANDLE) {
                         break;
                     }

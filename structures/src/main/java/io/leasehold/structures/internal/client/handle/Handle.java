@@ -277,6 +277,13 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
         return current.engine;
     }
 
+    /// That engine if the handle has given its attachment up, and [needs none to read][Engine#readsAtRest]; otherwise `null`. A read that
+    /// the engine does not finish has to go through [#call].
+    public @Nullable E resting() {
+        HeapAttachment<E> last = current;
+        return last.isRetired() && !isClosed && last.engine.readsAtRest() && last.memory.isConnected() ? last.engine : null;
+    }
+
     /// Whether it is connected, and has not found the structure destroyed. It does not ask the node.
     public boolean isLive() {
         try {

@@ -165,18 +165,10 @@ public final class LeasedMemory implements HeapMemory {
                 ? caller : null;
     }
 
-    /// Fails as a one-sided operation would before it posts anything. After a pause of this process, or some way into an outage, an update
-    /// thus fails without effect instead of being in doubt. A client that updates stays a writer, so that the node asks it for sweeps.
-    public void prepareCall(boolean isUpdate) {
-        if (isUpdate) {
-            requireWritable();
-            requireWriter();
-            Lease lease = readLease(HeapKind.INDEX, root, leaseNanos()).lease();
-            if (!lease.isLive()) {
-                forget(lease);
-                readLease(HeapKind.INDEX, root, leaseNanos());
-            }
-        }
+    /// Comes before a called update. A client that updates stays a writer, so that the node knows when the heap is worth a sweep.
+    public void prepareUpdate() {
+        requireWritable();
+        requireWriter();
     }
 
     @Override

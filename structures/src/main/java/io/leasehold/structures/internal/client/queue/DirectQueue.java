@@ -51,6 +51,11 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
 
     @Override
     public Taker<E> taker() {
+        return taker(0);
+    }
+
+    @Override
+    public Taker<E> taker(long waitNanos) {
         return new Taker<>() {
             // Once a call has elements, it must not move on to a re-created queue.
             private @Nullable Handle<QueueEngine<E>> source;
@@ -59,7 +64,7 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
             public boolean take(int most, boolean waits, List<Taken<E>> harvest) {
                 return Objects.<EngineRunner<QueueEngine<E>>>requireNonNullElse(source, calls).onHandle(handle -> {
                     try {
-                        return handle.call(waits, queue -> queue.take(most, harvest));
+                        return handle.call(waits, queue -> queue.take(most, waitNanos, harvest));
                     } finally {
                         source = harvest.isEmpty() ? source : handle;
                     }
@@ -112,17 +117,17 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
 
     @Override
     public @Nullable E peek() {
-        return calls.call(queue -> queue.scan().peek());
+        return calls.call(QueueEngine::peek);
     }
 
     @Override
     public long count() {
-        return calls.call(queue -> queue.scan().count());
+        return calls.call(QueueEngine::count);
     }
 
     @Override
     public boolean isEmpty() {
-        return calls.call(queue -> queue.scan().isEmpty());
+        return calls.call(QueueEngine::isEmpty);
     }
 
     @Override

@@ -9,26 +9,36 @@ import static io.leasehold.structures.internal.protocol.call.QueueProtocol.PUT;
 import static io.leasehold.structures.internal.protocol.call.QueueProtocol.TAKE;
 import static io.leasehold.structures.internal.protocol.call.QueueProtocol.TAKEN_LAST;
 
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
-import java.lang.foreign.MemorySegment;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Has the node put and take elements. One-sided operations on an end of the queue take turns, a round trip each, whereas calls overlap.
 /// `QueueService` is the other end. Thread-safe.
 final class QueueCalls<E> {
+    /// A request takes no further element after so many bytes.
+    private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
+    /// The node holds the `take` of a busy consumer for about as long as any may be in flight. It cannot tell that a host has failed, so a
+    /// longer wait would hand elements to consumers that are gone.
+    private static final long HOLD_NANOS = 500_000;
+
     private final CallLink link;
     private final Codec<E> codec;
     private final Segments segments;
     private final QueueTail tail;
     private final QueueHead<E> head;
-    /// Polling an empty queue one-sidedly changes nothing, so an outage leaves no waiting consumer in doubt.
+    /// A consumer that has found the queue empty only reads until that changes, so an outage leaves no waiting consumer in doubt.
     private volatile boolean wasEmpty;
 
     QueueCalls(CallLink link, Codec<E> codec, Segments segments, QueueTail tail, QueueHead<E> head) {
@@ -45,47 +55,100 @@ final class QueueCalls<E> {
 
     /// Puts some, all or none of the elements after the `published` ones, and returns whether all are in the queue.
     boolean put(List<E> elements, AtomicInteger published) {
-        int from = published.get();
-        int count = elements.size() - from;
-        if (count < 1 || count > QueueSlot.RUN_MAX || !isReady(count)) {
-            return false;
+        boolean goesOn = published.get() < elements.size() && (link.isComplete() || elements.size() - published.get() <= QueueSlot.RUN_MAX);
+        while (goesOn && published.get() < elements.size()) {
+            goesOn = isReady(elements.size() - published.get()) && putNext(elements, published);
         }
-        int[] lengths = new int[count];
-        long bytes = 0;
-        for (int i = 0; i < count; i++) {
-            lengths[i] = codec.encodedBytes(elements.get(from + i));
-            bytes += Integer.toUnsignedLong(lengths[i]);
+        return goesOn;
+    }
+
+    /// Makes one call, and returns whether the node has put all that it was sent.
+    private boolean putNext(List<E> elements, AtomicInteger published) {
+        List<byte[]> encoded = new ArrayList<>();
+        int bytes = 0;
+        for (int i = published.get(); i < elements.size() && encoded.size() < StructureCalls.BATCH_MAX && bytes < FULL_BYTES; i++) {
+            byte[] element = ArrayCodec.view(codec, elements.get(i));
+            if (element.length > (link.isComplete() ? QueueProtocol.ELEMENT_BYTES_MAX : StructureCalls.ENTRY_BYTES_MAX - bytes)) {
+                // The one-sided engine checks the lengths of those that it puts together before it puts any.
+                return false;
+            }
+            encoded.add(element);
+            bytes += element.length;
         }
-        if (bytes > StructureCalls.ENTRY_BYTES_MAX) {
-            return false;
+        ByteBuffer request = link.newLongRequest(true, (link.isComplete() ? 3 : 2) + encoded.size() * Integer.BYTES + bytes);
+        if (link.isComplete()) {
+            request.put(QueueProtocol.PUT_ALL).putShort((short) encoded.size());
+        } else {
+            request.put(PUT).put((byte) encoded.size());
         }
-        ByteBuffer request = CallLink.newRequest(true, 2 + count * Integer.BYTES + (int) bytes).put(PUT).put((byte) count);
-        MemorySegment whole = MemorySegment.ofArray(StructureCalls.arrayOf(request));
-        for (int i = 0; i < count; i++) {
-            codec.encode(elements.get(from + i), StructureCalls.putRoom(request, whole, lengths[i]));
-        }
+        encoded.forEach(element -> StructureCalls.putBytes(request, element));
         long since = link.since();
-        ByteBuffer results = link.call(request, true);
-        int put = results == null ? 0 : results.get();
+        ByteBuffer results = call(request, true);
+        int put = results == null ? 0 : link.isComplete() ? results.getShort() : results.get();
         if (results != null && put > 0) {
             tail.follow(getPlace(results), since);
+            link.recycle(request);
         }
-        return published.addAndGet(put) == elements.size();
+        published.addAndGet(put);
+        return put == encoded.size();
+    }
+
+    /// The node keeps declining while the queue is full or goes on at another node.
+    private @Nullable ByteBuffer orBackOff(@Nullable ByteBuffer results) {
+        if (results == null) {
+            link.backOff();
+        }
+        return results;
+    }
+
+    private @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
+        return orBackOff(link.call(request, isUpdate));
     }
 
     /// As [QueueHead#take], on either path.
-    boolean take(int most, List<Taken<E>> harvest) {
-        boolean calls = most == 1 && (link.isForced() || !wasEmpty) && isReady(1);
-        boolean isLast = !calls ? head.take(most, harvest) : segments.shape.isAcknowledged() ? claim(harvest) : takeOne(harvest);
+    ///
+    /// @param waitNanos how long the caller is going to wait for an element
+    boolean take(int most, long waitNanos, List<Taken<E>> harvest) {
+        boolean isLast;
+        if (link.isComplete() && !segments.shape.isAcknowledged()) {
+            isLast = isReady(1) ? takeAll(most, waitNanos, harvest) : head.take(most, harvest);
+        } else if (most == 1 && (link.isForced() || !wasEmpty) && isReady(1)) {
+            isLast = segments.shape.isAcknowledged() ? claim(harvest) : takeOne(harvest);
+        } else {
+            isLast = head.take(most, harvest);
+        }
         if (wasEmpty != harvest.isEmpty()) {
             wasEmpty = harvest.isEmpty();
         }
         return isLast;
     }
 
+    private boolean takeAll(int most, long waitNanos, List<Taken<E>> harvest) {
+        long since = link.since();
+        boolean probes = wasEmpty;
+        ByteBuffer results = probes ? call(CallLink.newRequest(false, 1).put(QueueProtocol.PROBE), false) : null;
+        if (!probes || (results != null && results.get(results.position()) != EMPTY)) {
+            byte count = (byte) Math.min(most, QueueSlot.RUN_MAX);
+            boolean holds = !probes && waitNanos > 0;
+            ByteBuffer request = holds ? CallLink.newWait(Math.min(waitNanos, HOLD_NANOS), 2) : CallLink.newRequest(true, 2);
+            request.put(QueueProtocol.TAKE_ALL).put(count);
+            results = orBackOff(holds ? link.callToWait(request) : link.call(request, true));
+        }
+        if (results == null) {
+            return head.take(most, harvest);
+        }
+        boolean isLast = results.get() != QueueProtocol.TAKEN;
+        head.follow(getPlace(results), since, isLast);
+        while (results.hasRemaining()) {
+            harvest.add(decode(results, null));
+        }
+        link.recycle(results);
+        return isLast;
+    }
+
     private boolean takeOne(List<Taken<E>> harvest) {
         long since = link.since();
-        ByteBuffer results = link.call(CallLink.newRequest(true, 1).put(TAKE), true);
+        ByteBuffer results = call(CallLink.newRequest(true, 1).put(TAKE), true);
         if (results == null) {
             return head.take(1, harvest);
         }
@@ -95,7 +158,7 @@ final class QueueCalls<E> {
         if (outcome == DAMAGED) {
             harvest.add(new Taken<>(null, new IllegalStateException("element block is damaged"), null));
         } else if (outcome != EMPTY) {
-            harvest.add(decode(getElement(results), null));
+            harvest.add(decode(results, null));
         }
         return isLast;
     }
@@ -108,13 +171,15 @@ final class QueueCalls<E> {
         }
         long since = link.since();
         long tag = segments.nextTag();
-        ByteBuffer results = link.call(CallLink.newRequest(true, 1 + Long.BYTES).put(CLAIM).putLong(tag), true);
+        ByteBuffer results = call(CallLink.newRequest(true, 1 + Long.BYTES).put(CLAIM).putLong(tag), true);
         if (results == null || results.get() == EMPTY) {
             return head.take(1, harvest);
         }
         Segments.Place behind = getPlace(results);
         head.follow(behind, since, false);
-        harvest.add(decode(getElement(results), new ElementPlace(behind.segment(), behind.position() - 1,
+        ByteBuffer element = results.duplicate();
+        StructureCalls.skipBytes(results);
+        harvest.add(decode(element, new ElementPlace(behind.segment(), behind.position() - 1,
                 QueueSlot.hold(QueueSlot.CLAIMED, 1, tag), results.getInt(), results.getLong())));
         head.noteReleased(results.getLong());
         return false;
@@ -122,22 +187,48 @@ final class QueueCalls<E> {
 
     /// As [QueueScan#change]; `null` if the client has to do it.
     @Nullable Boolean change(ElementPlace place, long to) {
-        ByteBuffer results = !isReady(1) ? null : link.call(CallLink.newRequest(true, 1 + PLACE_BYTES + 2 * Long.BYTES).put(CHANGE)
+        ByteBuffer results = !isReady(1) ? null : call(CallLink.newRequest(true, 1 + PLACE_BYTES + 2 * Long.BYTES).put(CHANGE)
                 .putLong(place.segment()).putInt(place.position()).putLong(place.hold()).putLong(to), true);
         return results == null ? null : results.get() != 0;
     }
 
-    private Taken<E> decode(MemorySegment element, @Nullable ElementPlace place) {
+    /// As [QueueScan#count]; negative if the client has to do it.
+    long count() {
+        ByteBuffer results = look(CallLink.newRequest(false, 1).put(QueueProtocol.COUNT));
+        long count = results == null ? -1 : results.getInt();
+        return count <= segments.shape.capacity() ? count : -1;
+    }
+
+    /// As [QueueScan#isEmpty]; `null` if the client has to do it.
+    @Nullable Boolean isEmpty() {
+        ByteBuffer results = first(false);
+        return results == null ? null : results.get() == 0;
+    }
+
+    /// As [QueueScan#peek], which `declined` is.
+    @Nullable E peek(Supplier<@Nullable E> declined) {
+        ByteBuffer results = first(true);
+        if (results == null) {
+            return declined.get();
+        }
+        return results.get() == 0 ? null : decode(results, null).get();
+    }
+
+    private @Nullable ByteBuffer first(boolean withElement) {
+        return look(CallLink.newRequest(false, 2).put(QueueProtocol.FIRST).put((byte) (withElement ? 1 : 0)));
+    }
+
+    private @Nullable ByteBuffer look(ByteBuffer request) {
+        return link.isComplete() && link.isReady(false, 1) ? link.call(request, false) : null;
+    }
+
+    private Taken<E> decode(ByteBuffer from, @Nullable ElementPlace place) {
+        int length = StructureCalls.skipBytes(from);
         try {
-            return new Taken<>(codec.decode(element), null, place);
+            return new Taken<>(ArrayCodec.decode(codec, StructureCalls.arrayOf(from), from.position() - length, length), null, place);
         } catch (RuntimeException e) {
             return new Taken<>(null, e, place);
         }
-    }
-
-    private static MemorySegment getElement(ByteBuffer from) {
-        int length = StructureCalls.skipBytes(from);
-        return MemorySegment.ofArray(StructureCalls.arrayOf(from)).asSlice(from.position() - length, length);
     }
 
     private static Segments.Place getPlace(ByteBuffer from) {

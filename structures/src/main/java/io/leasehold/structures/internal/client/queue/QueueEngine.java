@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the operations of a queue on one memory. Thread-safe.
 public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
@@ -168,10 +169,29 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// See [QueueHead#take].
     public boolean take(int most, List<Taken<E>> harvest) {
+        return take(most, 0, harvest);
+    }
+
+    /// @param waitNanos how long the caller is going to wait for an element, of which the node may spend a part
+    boolean take(int most, long waitNanos, List<Taken<E>> harvest) {
         if (segments.shape.isAcknowledged()) {
             segments.followSettings(timeout);
         }
-        return calls.take(most, harvest);
+        return calls.take(most, waitNanos, harvest);
+    }
+
+    long count() {
+        long count = calls.count();
+        return count >= 0 ? count : scan.count();
+    }
+
+    boolean isEmpty() {
+        Boolean isEmpty = calls.isEmpty();
+        return isEmpty != null ? isEmpty : scan.isEmpty();
+    }
+
+    @Nullable E peek() {
+        return calls.peek(scan::peek);
     }
 
     /// See [QueueScan#change].

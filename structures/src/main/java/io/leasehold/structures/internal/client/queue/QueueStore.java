@@ -38,6 +38,11 @@ public interface QueueStore<E> extends Share.Store {
     /// Begins a call that takes elements.
     Taker<E> taker();
 
+    /// The same for a caller that is going to wait so long for an element.
+    default Taker<E> taker(long waitNanos) {
+        return taker();
+    }
+
     @Nullable E peek();
 
     /// The number of elements that wait.

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Holds one [KeyValueBlock] on the Java heap, for the resident engine. A client may change a block in the node's memory at any time, so
 /// the engine checks and uses only such a copy. It is reused from block to block, and allocates only to grow. Not thread-safe.
@@ -18,6 +19,9 @@ public final class BlockBuffer {
     private int length;
     private int keyBytes;
     private int valueBytes;
+    /// Where the value lies if it has not been copied here.
+    private byte @Nullable [] longValue;
+    private int longValueAt;
 
     public static long hashAddress(long block) {
         return block + KeyValueBlock.HASH_OFFSET;
@@ -34,6 +38,7 @@ public final class BlockBuffer {
 
     private void resize(int newLength) {
         length = newLength;
+        longValue = null;
         if (bytes.length < length) {
             bytes = new byte[Integer.highestOneBit(length) * 2];
             fields = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -50,17 +55,31 @@ public final class BlockBuffer {
     }
 
     public void write(ResidentMemory memory, long block) {
-        memory.write(block, bytes, length);
+        memory.write(block, bytes, 0, length);
+        if (longValue != null) {
+            memory.write(block + length, longValue, longValueAt + length - HEADER_BYTES - keyBytes, blockBytes() - length);
+        }
     }
 
     /// Begins a block with a key and a value; [#seal] must follow.
     public void fill(byte[] key, int keyAt, int keyBytes, byte[] value, int valueAt, int valueBytes) {
-        resize(KeyValueBlock.bytes(keyBytes, valueBytes));
+        fill(key, keyAt, keyBytes, value, valueAt, valueBytes, valueBytes);
+    }
+
+    /// As [#fill], but it copies only the first bytes of the value, up to a word's end. The rest must stay until the block is written.
+    public void fillInPart(byte[] key, int keyAt, int keyBytes, byte[] value, int valueAt, int valueBytes) {
+        fill(key, keyAt, keyBytes, value, valueAt, valueBytes, Math.min(valueBytes, -keyBytes & (Long.BYTES - 1)));
+        longValue = value;
+        longValueAt = valueAt;
+    }
+
+    private void fill(byte[] key, int keyAt, int keyBytes, byte[] value, int valueAt, int valueBytes, int copiedBytes) {
+        resize(KeyValueBlock.bytes(keyBytes, copiedBytes));
         this.keyBytes = keyBytes;
         this.valueBytes = valueBytes;
         fields.putInt(KeyValueBlock.KEY_LENGTH_OFFSET, keyBytes).putInt(KeyValueBlock.VALUE_LENGTH_OFFSET, valueBytes);
         System.arraycopy(key, keyAt, bytes, HEADER_BYTES, keyBytes);
-        System.arraycopy(value, valueAt, bytes, HEADER_BYTES + keyBytes, valueBytes);
+        System.arraycopy(value, valueAt, bytes, HEADER_BYTES + keyBytes, copiedBytes);
     }
 
     /// Begins a block with the key and the value of another; [#seal] must follow.
@@ -70,6 +89,7 @@ public final class BlockBuffer {
 
     /// Lets go of the block and its array, if that is longer than `lengthBytes`.
     public void trim(int lengthBytes) {
+        longValue = null;
         if (bytes.length > lengthBytes) {
             bytes = new byte[0];
             resize(HEADER_BYTES);
@@ -134,12 +154,37 @@ public final class BlockBuffer {
         return Arrays.equals(bytes, HEADER_BYTES, HEADER_BYTES + keyBytes, key, at, at + lengthBytes);
     }
 
-    public boolean hasValue(byte[] value, int at, int lengthBytes) {
-        return Arrays.equals(bytes, HEADER_BYTES + keyBytes, blockBytes(), value, at, at + lengthBytes);
-    }
-
     public void putValue(ByteBuffer into) {
         into.put(bytes, HEADER_BYTES + keyBytes, valueBytes);
+    }
+
+    public void putKey(ByteBuffer into) {
+        into.put(bytes, HEADER_BYTES, keyBytes);
+    }
+
+    /// Whether the value has been read too.
+    public boolean isWhole() {
+        return blockBytes() <= length;
+    }
+
+    /// Copies the value of a block of which only the intact key has been read, and returns whether the copy is intact.
+    ///
+    /// @param into has an array without an offset
+    public boolean readValue(ResidentMemory memory, long block, ByteBuffer into) {
+        int start = into.position();
+        int valueAt = HEADER_BYTES + keyBytes;
+        int inWord = valueAt % Long.BYTES;
+        int edgeBytes = Math.min(valueBytes, Long.BYTES - inWord);
+        byte[] word = new byte[Long.BYTES];
+        memory.read(block + valueAt - inWord, word, 0, word.length);
+        into.put(word, inWord, edgeBytes);
+        if (valueBytes > edgeBytes) {
+            memory.read(block + valueAt + edgeBytes, into.array(), into.position(), valueBytes - edgeBytes);
+        }
+        // A reader without locks learns only from a block's start whether that has been reused.
+        memory.read(block, word, 0, word.length);
+        into.position(start + valueBytes);
+        return fields.getInt(KeyValueBlock.VALUE_CHECK_OFFSET) == checkOf(into.array(), start);
     }
 
     /// A view of the value, until the next block.
@@ -163,8 +208,12 @@ public final class BlockBuffer {
     }
 
     private int valueCheck() {
+        return longValue != null ? checkOf(longValue, longValueAt) : checkOf(bytes, HEADER_BYTES + keyBytes);
+    }
+
+    private int checkOf(byte[] value, int at) {
         check.reset();
-        check.update(bytes, HEADER_BYTES + keyBytes, valueBytes);
+        check.update(value, at, valueBytes);
         return (int) check.getValue();
     }
 }

@@ -10,6 +10,8 @@ import java.util.zip.CRC32C;
 
 /// Holds one block of [RunBlocks] on the Java heap, for the resident engine. It is reused from block to block. Not thread-safe.
 public final class RunBuffer {
+    private static final int KEPT_BYTES_MAX = 64 << 10;
+
     private final int codecId;
     private final CRC32C check = new CRC32C();
     private byte[] bytes = {};
@@ -26,9 +28,32 @@ public final class RunBuffer {
     private void resize(int newLength) {
         length = newLength;
         if (bytes.length < length) {
-            bytes = new byte[Integer.highestOneBit(length) * 2];
+            bytes = new byte[length > KEPT_BYTES_MAX ? length : Integer.highestOneBit(length) * 2];
             fields = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         }
+    }
+
+    /// Lets go of the room for a long block.
+    public void trim() {
+        if (bytes.length > KEPT_BYTES_MAX) {
+            bytes = new byte[0];
+            resize(Memory.GRANULE);
+        }
+    }
+
+    /// How many of `count` elements fit one block, which is one at least.
+    ///
+    /// @param elements as for [#build]
+    public static int fitting(ByteBuffer elements, int start, int count) {
+        int fit = 0;
+        for (int at = start, bytes = 0; fit < Math.min(count, QueueSlot.RUN_MAX); fit++) {
+            bytes += elements.getInt(at);
+            if (fit > 0 && bytes > RunBlocks.TOGETHER_BYTES_MAX) {
+                break;
+            }
+            at += Integer.BYTES + elements.getInt(at);
+        }
+        return fit;
     }
 
     /// Builds the block of `count` elements, and returns its length.
@@ -57,11 +82,11 @@ public final class RunBuffer {
     }
 
     public void write(ResidentMemory memory, long block) {
-        memory.write(block, bytes, length);
+        memory.write(block, bytes, 0, length);
     }
 
-    /// Copies and checks the block of `run` in `segment`, and finds the element `index` in it.
-    public void read(ResidentMemory memory, long segment, long run, int index) {
+    /// Copies and checks the block of `run` in `segment`.
+    public void read(ResidentMemory memory, long segment, long run) {
         resize(Math.max(Memory.GRANULE, QueueSlot.lengthBytes(run)));
         memory.read(SegmentLayout.addressOfBlock(segment, run), bytes, 0, length);
         int count = QueueSlot.runCount(run);
@@ -71,6 +96,12 @@ public final class RunBuffer {
                 || contentBytes > length - RunBlocks.ENDS_AT || fields.getInt(RunBlocks.CHECKSUM_AT) != checksum(contentBytes)) {
             throw new Declined("a block is damaged");
         }
+    }
+
+    /// Finds the element `index` in the block that was read.
+    public void select(int index) {
+        int count = fields.getShort(RunBlocks.COUNT_AT);
+        int contentBytes = fields.getInt(RunBlocks.LENGTH_AT);
         int from = index == 0 ? 0 : fields.getInt(RunBlocks.ENDS_AT + (index - 1) * Integer.BYTES);
         int to = fields.getInt(RunBlocks.ENDS_AT + index * Integer.BYTES);
         if (from < 0 || to < from || to > contentBytes - count * Integer.BYTES) {

@@ -61,7 +61,7 @@ public final class WorkRoot {
     }
 
     public static void change(ResidentMemory memory, WorkShape shape) {
-        memory.write(memory.root() + SHAPE_OFFSET, encode(shape), BYTES - SHAPE_OFFSET);
+        memory.write(memory.root() + SHAPE_OFFSET, encode(shape), 0, BYTES - SHAPE_OFFSET);
     }
 
     public static WorkShape decode(String name, MemorySegment root) {

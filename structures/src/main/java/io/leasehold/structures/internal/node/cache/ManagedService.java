@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.map.ResidentMap;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.protocol.map.Position;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -25,7 +26,8 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
         }
         try {
             switch (code) {
-                case 0, 1 -> entries.serve(operations.position(operations.position() - 1), mayWrite, results);
+                case 0, 1, MapProtocol.BATCH, MapProtocol.SCAN, MapProtocol.SIZE ->
+                    entries.serve(operations.position(operations.position() - 1), mayWrite, results);
                 case ManagedProtocol.EVENTS -> {
                     byte[] page = managed.events.read(new Position(operations.getLong(), operations.getLong()), operations.get() != 0)
                             .encode();

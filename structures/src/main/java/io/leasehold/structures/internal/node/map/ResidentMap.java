@@ -16,8 +16,10 @@ import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// The caller sets a [key][#key], [looks it up][#find], and then tries one change. A change that returns false has lost a race with a
 /// one-sided client, and the caller looks again. Whatever would mean waiting for such a client is [Declined] instead.
 public final class ResidentMap {
-    /// A longer value goes one-sidedly, since the node would have to buffer it.
+    /// The engine keeps no copy of a longer block, unless the map is managed.
     private static final int READ_BYTES_MAX = 32 << 10;
     private static final byte[] NO_SOURCE = {};
     private static final int NONE = -1;
@@ -48,7 +50,9 @@ public final class ResidentMap {
     /// It holds the images of several subtables, which a map that is only read does not need.
     private @Nullable ResidentResizer resizer;
     private @Nullable Prefetcher prefetcher;
+    private @Nullable ResidentScan scan;
     private int removals;
+    private boolean readsLongValues;
 
     private byte[] source = NO_SOURCE;
     private int keyAt;
@@ -126,9 +130,13 @@ public final class ResidentMap {
         pair.locate(hash);
     }
 
-    /// Sets the value that [#tryStore] writes.
+    /// Sets the value that [#tryStore] writes, which stays in `bytes` until the operation ends.
     public void value(byte[] bytes, int at, int length, long expiry) {
-        made.fill(source, keyAt, keyBytes, bytes, at, length);
+        if (KeyValueBlock.bytes(keyBytes, length) > readBytesMax) {
+            made.fillInPart(source, keyAt, keyBytes, bytes, at, length);
+        } else {
+            made.fill(source, keyAt, keyBytes, bytes, at, length);
+        }
         made.seal(firstWord, hash, expiry);
     }
 
@@ -197,6 +205,36 @@ public final class ResidentMap {
         return NoInline.test(ResidentMap::lookUp, this) ? found : null;
     }
 
+    /// Has [#find] leave a long value to [#putValue], instead of declining it.
+    public void readLongValues(boolean reads) {
+        readsLongValues = reads && !root.traits().isManaged();
+    }
+
+    /// Appends the value that [#find] has just found.
+    public void putValue(ByteBuffer into) {
+        if (found.isWhole()) {
+            found.putValue(into);
+        } else if (!found.readValue(memory, SlotWord.address(word), into)) {
+            throw new Declined("a block is damaged");
+        }
+    }
+
+    /// The sum of the counters, which may be off as `SizeCounters` says.
+    public long size() {
+        long sum = 0;
+        for (int i = 0; i < MapRoot.COUNTERS; i++) {
+            sum += memory.word(root.counterAddress(i));
+        }
+        return Math.max(0, sum);
+    }
+
+    public ResidentScan scanner() {
+        if (scan == null) {
+            scan = new ResidentScan(memory, new ResidentSubtable(memory, directory, root.shape()), firstWord);
+        }
+        return scan;
+    }
+
     /// As [#find] without the value, for the entry whose block begins at `address`. It sets the key as [#anyKey] does.
     public @Nullable BlockBuffer findAt(long address) {
         if (memory.word(address) != firstWord) {
@@ -253,14 +291,18 @@ public final class ResidentMap {
         if (found.hash() != hash || found.keyBytes() != wantedBytes) {
             return false;
         }
+        boolean isValueLeft = units == SlotWord.LARGE && readsLongValues && found.valueBytes() > 0;
         if (units == SlotWord.LARGE && readsValue) {
-            if (!found.hasLengths() || found.blockBytes() > readBytesMax) {
+            if (!found.hasLengths()
+                    || (isValueLeft ? found.valueBytes() > StructureCalls.VALUE_BYTES_MAX : found.blockBytes() > readBytesMax)) {
                 throw new Declined("the value is too long for a call");
             }
-            found.read(memory, SlotWord.address(candidate), found.blockBytes());
+            if (!isValueLeft) {
+                found.read(memory, SlotWord.address(candidate), found.blockBytes());
+            }
         }
         if (!found.isKeyIntact() || found.firstWord() != firstWord || SlotWord.unitsOf(found.blockBytes()) != units
-                || (readsValue && !found.isValueIntact())) {
+                || (readsValue && !isValueLeft && !found.isValueIntact())) {
             throw new Declined("a block is damaged");
         }
         return keyBytes == ANY_KEY || found.hasKey(source, keyAt, keyBytes);

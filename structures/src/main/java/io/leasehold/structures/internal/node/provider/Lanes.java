@@ -41,9 +41,7 @@ final class Lanes {
     }
 
     /// Runs the update in `request`, unless its lane has seen it, and appends its response.
-    void once(ByteBuffer request, boolean mayWrite, ServedStructure structure, GrowingBuffer response) {
-        int number = Byte.toUnsignedInt(request.get());
-        long sequence = request.getLong();
+    void once(int number, long sequence, ByteBuffer request, boolean mayWrite, ServedStructure structure, GrowingBuffer response) {
         if (number >= lanes.length) {
             lanes = Arrays.copyOf(lanes, number + 1);
         }

@@ -17,7 +17,9 @@ import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
+import io.leasehold.structures.internal.protocol.map.ScanPage;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,8 @@ public final class MapService implements Service {
     private static final int ATTEMPTS_MAX = 48;
     /// The operations behind so many bytes of results are not run.
     private static final int RESULTS_BYTES_MAX = 256 << 10;
+    /// The cache holds what the engine prefetches for so many operations.
+    private static final int PREFETCHED_MAX = 255;
     /// Between calls these stand for the buffers of a stream, which may end.
     private static final ByteBuffer NO_OPERATIONS = ByteBuffer.allocate(0);
     private static final GrowingBuffer NO_RESULTS = new GrowingBuffer(0);
@@ -38,6 +42,7 @@ public final class MapService implements Service {
     // The call at hand.
     private ByteBuffer operations = NO_OPERATIONS;
     private boolean mayWrite;
+    private boolean isBatch;
     private GrowingBuffer results = NO_RESULTS;
     // The time of the call. It is the call's own, so a client with a wrong one changes nothing for the others.
     private boolean isTimed;
@@ -51,6 +56,7 @@ public final class MapService implements Service {
     private int valueBytes;
     private int expectedAt;
     private int expectedBytes;
+    private int resultAt;
 
     /// Opens the map in `memory`.
     ///
@@ -89,11 +95,18 @@ public final class MapService implements Service {
         } finally {
             this.operations = NO_OPERATIONS;
             this.results = NO_RESULTS;
+            map.trim();
         }
     }
 
     private void serve() {
-        isTimed = operations.get() != 0;
+        byte code = operations.get();
+        if (code == MapProtocol.SIZE) {
+            results.room(Long.BYTES).putLong(map.size());
+            return;
+        }
+        isBatch = code == MapProtocol.BATCH;
+        isTimed = (isBatch || code == MapProtocol.SCAN ? operations.get() : code) != 0;
         long clientNanos = operations.getLong();
         nowNanos = 0;
         if (isTimed) {
@@ -102,11 +115,15 @@ public final class MapService implements Service {
         }
         int start = results.bytes().position();
         results.room(MapProtocol.TIME_BYTES).position(start + MapProtocol.TIME_BYTES);
-        int count = Byte.toUnsignedInt(operations.get());
-        if (count == MapProtocol.EXPIRE) {
-            expire(operations.getInt());
+        if (code == MapProtocol.SCAN) {
+            scan(ScanPage.decode(operations));
         } else {
-            runAll(count);
+            int count = isBatch ? operations.getChar() : Byte.toUnsignedInt(operations.get());
+            if (count == MapProtocol.EXPIRE) {
+                expire(operations.getInt());
+            } else {
+                runAll(count);
+            }
         }
         results.bytes().put(start, (byte) (isTimed ? 1 : 0)).putLong(start + 1, nowNanos);
     }
@@ -123,6 +140,16 @@ public final class MapService implements Service {
         return expiry != 0 && now() - expiry >= 0;
     }
 
+    private void scan(ScanPage page) {
+        if (memory instanceof ReaderMemory) {
+            throw new Declined("a scan relies on hashes that a reader without locks cannot confirm");
+        }
+        int start = results.bytes().position();
+        results.room(Integer.BYTES).putInt(0);
+        int next = map.scanner().write(page, expiry -> expiry - now(), results);
+        results.bytes().putInt(start, next);
+    }
+
     private void expire(int suffix) {
         if (!mayWrite) {
             throw new Declined("a query must not write");
@@ -134,12 +161,17 @@ public final class MapService implements Service {
 
     private void runAll(int count) {
         if (count > 1) {
-            prepare(count);
+            check(count);
         }
+        map.readLongValues(isBatch);
         int start = results.bytes().position();
         int done = 0;
         try {
             for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
+                resultAt = results.bytes().position();
+                if (done % PREFETCHED_MAX == 0 && count - done > 1) {
+                    prefetch(Math.min(PREFETCHED_MAX, count - done));
+                }
                 parseNext();
                 if (!NoInline.test(managed == null ? MapService::tryRun : MapService::tryRunManaged, this)) {
                     throw new Declined("other clients keep changing the entry");
@@ -149,14 +181,27 @@ public final class MapService implements Service {
             if (done == 0) {
                 throw e;
             }
+            results.bytes().position(resultAt);
         }
         for (; done < count; done++) {
-            results.room(MapProtocol.RESULT_BYTES).put(MapProtocol.NOT_RUN).putLong(0).putLong(0).putInt(0).putInt(0);
+            resultAt = results.bytes().position();
+            beginResult(MapProtocol.NOT_RUN, 0);
         }
     }
 
     /// No operation runs unless all are well-formed.
-    private void prepare(int count) {
+    private void check(int count) {
+        if (count > StructureCalls.BATCH_MAX) {
+            throw new Declined("the operations are too many for a call");
+        }
+        int first = operations.position();
+        for (int i = 0; i < count; i++) {
+            parseNext();
+        }
+        operations.position(first);
+    }
+
+    private void prefetch(int count) {
         int first = operations.position();
         for (int i = 0; i < count; i++) {
             parseNext();
@@ -185,8 +230,12 @@ public final class MapService implements Service {
         valueAt = operations.position() - valueBytes;
         expectedBytes = kind.compares() ? StructureCalls.skipBytes(operations) : 0;
         expectedAt = operations.position() - expectedBytes;
-        return (mayWrite || !kind.writes()) && (keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX
-                || (managed != null && ManagedProtocol.areLengths(keyBytes, valueBytes)));
+        return (mayWrite || !kind.writes()) && (keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX || isLongEntry());
+    }
+
+    private boolean isLongEntry() {
+        return managed != null ? ManagedProtocol.areLengths(keyBytes, valueBytes)
+                : isBatch && keyBytes <= KeyValueBlock.KEY_BYTES_MAX && valueBytes <= StructureCalls.VALUE_BYTES_MAX;
     }
 
     private boolean tryRun() {
@@ -201,11 +250,11 @@ public final class MapService implements Service {
                 map.reserve();
             }
             BlockBuffer entry = live(map.find(kind.readsValue()));
-            boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
-            Action action = differs ? Action.KEEP : kind.action(entry != null);
+            Action action = report(entry);
             if (action == Action.KEEP || (action == Action.WRITE ? map.tryStore() : map.tryRemove())) {
-                int blockBytes = action == Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry);
-                report(entry, differs, blockBytes);
+                if (!isBatch) {
+                    reportAddress(action == Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry));
+                }
                 if (mayWrite) {
                     map.mergeNowAndThen();
                 }
@@ -223,7 +272,7 @@ public final class MapService implements Service {
         }
         map.key(StructureCalls.arrayOf(operations), keyAt, keyBytes);
         BlockBuffer entry = live(map.find(kind.readsValue()));
-        report(entry, false, 0);
+        report(entry);
         if (kind.readsValue()) {
             owner.noteRead(entry != null);
         }
@@ -244,11 +293,9 @@ public final class MapService implements Service {
             }
             BlockBuffer stored = owner.find(kind.readsValue());
             BlockBuffer entry = live(stored);
-            boolean differs = entry != null && kind.compares() && !entry.hasValue(source, expectedAt, expectedBytes);
-            Action action = differs ? Action.KEEP : kind.action(entry != null);
+            Action action = report(entry);
             if (action == Action.KEEP || (action == Action.WRITE ? owner.tryStore(stored, entry != null, lifeNanos)
                     : owner.tryRemove(Objects.requireNonNull(entry)))) {
-                report(entry, differs, 0);
                 long hash = map.hash();
                 owner.finishWrite();
                 if (action == Action.KEEP && entry != null) {
@@ -269,15 +316,38 @@ public final class MapService implements Service {
         return entry == null ? 0 : entry.blockBytes();
     }
 
-    private void report(@Nullable BlockBuffer entry, boolean differs, int blockBytes) {
-        BlockBuffer returned = kind.readsValue() && (differs || !kind.compares()) ? entry : null;
-        int previousBytes = returned == null ? 0 : returned.valueBytes();
-        long word = blockBytes == 0 ? 0 : map.word();
-        ByteBuffer result = results.room(MapProtocol.RESULT_BYTES + previousBytes);
-        result.put(entry == null ? MapProtocol.ABSENT : differs ? MapProtocol.DIFFERENT : MapProtocol.PRESENT);
-        result.putLong(word).putLong(word == 0 ? 0 : map.slot()).putInt(blockBytes).putInt(previousBytes);
-        if (returned != null) {
-            returned.putValue(result);
+    /// Writes the result that the operation has if it gets through now, in place of that of an earlier attempt, and returns what it has to
+    /// do for that. A long value is read only now, and its damage must show before anything has changed.
+    private Action report(@Nullable BlockBuffer entry) {
+        results.bytes().position(resultAt);
+        if (entry == null || !kind.readsValue()) {
+            beginResult(entry == null ? MapProtocol.ABSENT : MapProtocol.PRESENT, 0);
+            return kind.action(entry != null);
         }
+        if (!entry.isWhole() && !results.tryRoom(MapProtocol.RESULT_BYTES + entry.valueBytes())) {
+            throw new Declined("the node has no room for the value");
+        }
+        ByteBuffer result = beginResult(kind.compares() ? MapProtocol.DIFFERENT : MapProtocol.PRESENT, entry.valueBytes());
+        int previousAt = result.position();
+        map.putValue(result);
+        if (kind.compares()) {
+            if (!Arrays.equals(result.array(), previousAt, result.position(), operations.array(), expectedAt, expectedAt + expectedBytes)) {
+                return Action.KEEP;
+            }
+            result.position(resultAt);
+            beginResult(MapProtocol.PRESENT, 0);
+        }
+        return kind.action(true);
+    }
+
+    private ByteBuffer beginResult(byte outcome, int previousBytes) {
+        ByteBuffer result = results.room(MapProtocol.RESULT_BYTES + previousBytes).put(outcome);
+        return (isBatch ? result : result.putLong(0).putLong(0).putInt(0)).putInt(previousBytes);
+    }
+
+    private void reportAddress(int blockBytes) {
+        long word = blockBytes == 0 ? 0 : map.word();
+        results.bytes().putLong(resultAt + 1, word).putLong(resultAt + 1 + Long.BYTES, word == 0 ? 0 : map.slot())
+                .putInt(resultAt + 1 + 2 * Long.BYTES, blockBytes);
     }
 }

@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ final class ServedClient implements Resident.Client {
 
     @Override
     public void serve(ByteBuffer request, boolean mayWrite, GrowingBuffer response) {
+        int start = request.position();
         int length = request.remaining();
         boolean isWellFormed = length >= 2 && length <= StructureCalls.REQUEST_BYTES_MAX && request.get() == StructureCalls.VERSION;
         byte type = isWellFormed ? request.get() : 0;
@@ -35,18 +37,20 @@ final class ServedClient implements Resident.Client {
             open(request, response);
             return;
         }
-        if (type < StructureCalls.CLOSE || type > StructureCalls.UPDATE
-                || length < StructureCalls.headerBytes(type == StructureCalls.UPDATE)) {
+        if (type < StructureCalls.CLOSE || type > StructureCalls.WAIT || length < headerBytes(type)) {
             response.room(1).put(StructureCalls.DECLINED);
             return;
         }
-        Lanes handle = find(request.getLong());
-        if (handle == null) {
-            response.room(1).put(StructureCalls.NO_HANDLE);
-        } else if (type == StructureCalls.UPDATE) {
-            handle.once(request, mayWrite, structure, response);
-        } else if (type == StructureCalls.QUERY) {
+        long number = request.getLong();
+        Lanes handle = find(number);
+        if (type == StructureCalls.QUERY && (handle != null || (number == 0 && structure.openAsStored()))) {
             structure.query(request, caller, response);
+        } else if (handle == null) {
+            response.room(1).put(StructureCalls.NO_HANDLE);
+        } else if (type != StructureCalls.CLOSE) {
+            int lane = Byte.toUnsignedInt(request.get());
+            long sequence = request.getLong();
+            handle.once(lane, sequence, request.position(start + headerBytes(type)), mayWrite, structure, response);
         } else {
             handle.close();
             handles = Arrays.stream(handles).filter(other -> !other.equals(handle)).toArray(Lanes[]::new);
@@ -58,8 +62,33 @@ final class ServedClient implements Resident.Client {
     public boolean tryRead(ByteBuffer request, GrowingBuffer response) {
         int length = request.remaining();
         return structure.readers.isInUse() && length >= StructureCalls.headerBytes(false) && length <= StructureCalls.REQUEST_BYTES_MAX
-                && request.get() == StructureCalls.VERSION && request.get() == StructureCalls.QUERY && find(request.getLong()) != null
+                && request.get() == StructureCalls.VERSION && request.get() == StructureCalls.QUERY && mayQuery(request.getLong())
                 && structure.tryRead(request, caller, response);
+    }
+
+    private boolean mayQuery(long number) {
+        return number == 0 || find(number) != null;
+    }
+
+    private static int headerBytes(byte type) {
+        return StructureCalls.headerBytes(type >= StructureCalls.UPDATE) + (type == StructureCalls.WAIT ? Integer.BYTES : 0);
+    }
+
+    @Override
+    public long holdNanos(ByteBuffer request) {
+        int start = request.position();
+        return request.remaining() < headerBytes(StructureCalls.WAIT) || request.get(start + 1) != StructureCalls.WAIT ? 0
+                : TimeUnit.MICROSECONDS.toNanos(request.getInt(start + StructureCalls.headerBytes(true)));
+    }
+
+    @Override
+    public boolean isReady(ByteBuffer request) {
+        int start = request.position();
+        try {
+            return structure.isReady(request.position(start + headerBytes(StructureCalls.WAIT)));
+        } finally {
+            request.position(start);
+        }
     }
 
     private void open(ByteBuffer description, GrowingBuffer response) {

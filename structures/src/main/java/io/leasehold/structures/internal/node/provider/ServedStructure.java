@@ -7,13 +7,17 @@ import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.queue.QueueService;
 import io.leasehold.structures.internal.node.work.WorkService;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +81,35 @@ final class ServedStructure implements Resident {
         } catch (Declined | IllegalArgumentException | BufferUnderflowException e) {
             LOG.log(Level.DEBUG, "the node did not open structure ''{0}'': {1}", memory.name(), e);
             return false;
+        }
+    }
+
+    /// Opens the map or the queue that the root describes, for a query without a handle. Its client has compared the codecs.
+    boolean openAsStored() {
+        try {
+            return service != null || open(ByteBuffer.wrap(storedDescription()));
+        } catch (Declined | IllegalArgumentException e) {
+            LOG.log(Level.DEBUG, "the root of ''{0}'' describes no map or queue: {1}", memory.name(), e);
+            return false;
+        }
+    }
+
+    private byte[] storedDescription() {
+        long format = memory.word(memory.root());
+        boolean isQueue = format == QueueShape.FORMAT || format == QueueShape.UPGRADED_FORMAT;
+        byte[] root = new byte[isQueue ? QueueShape.ROOT_BYTES : MapRoot.HEADER_BYTES];
+        memory.read(memory.root(), root, 0, root.length);
+        MemorySegment header = MemorySegment.ofArray(root);
+        return isQueue ? StructureCalls.describeByNames(StructureCalls.QUEUE, List.of(QueueShape.decode(memory.name(), header).codec()))
+                : StructureCalls.describeByNames(StructureCalls.MAP, MapRoot.codecNames(header));
+    }
+
+    /// See [Service#isReady].
+    boolean isReady(ByteBuffer operations) {
+        try {
+            return service == null || service.isReady(operations);
+        } catch (Declined | BufferUnderflowException _) {
+            return true;
         }
     }
 

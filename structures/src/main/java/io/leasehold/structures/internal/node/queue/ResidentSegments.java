@@ -22,7 +22,7 @@ final class ResidentSegments {
     /// Nothing is left to take before it.
     final Cursor head = new Cursor(QueueShape.HEAD_AT);
     /// Everything is taken for good before it.
-    private final Cursor first = new Cursor(QueueShape.FIRST_AT);
+    final Cursor first = new Cursor(QueueShape.FIRST_AT);
 
     /// A position in the segment that a pointer of the root leads to. Between two operations a client may recycle that segment, so the
     /// position counts only while the pointer, which has a serial number, is the same.

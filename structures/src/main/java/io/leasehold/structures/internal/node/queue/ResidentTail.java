@@ -57,6 +57,10 @@ final class ResidentTail {
         return 0;
     }
 
+    void trim() {
+        block.trim();
+    }
+
     /// Otherwise it reserves the memory, after which the tail may be elsewhere.
     private boolean isAtHand(HeapKind kind, int bytes) {
         if (memory.has(kind, bytes)) {

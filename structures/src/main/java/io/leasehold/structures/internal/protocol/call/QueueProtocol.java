@@ -10,11 +10,29 @@ package io.leasehold.structures.internal.protocol.call;
 /// place  = segment:u64 position:u32                 in results, the one behind the elements
 /// ```
 /// A 0.2.0 node knows only the first two, and only for a queue without acknowledged delivery.
+///
+/// A complete node also takes these, with longer elements. The last three are queries. `TakeAll` and `Probe` are not for acknowledged
+/// delivery.
+///
+/// ```
+/// PutAll  = 5:u8 count:u16 element:bytes*           results = published:u16 place
+/// TakeAll = 6:u8 most:u8                            results = outcome:u8 place element:bytes*
+/// Probe   = 7:u8                                    results = outcome:u8 place        only EMPTY is sure
+/// First   = 8:u8 withElement:u8                     results = waits:u8 [element:bytes]
+/// Count   = 9:u8                                    results = waiting:u32
+/// ```
 public final class QueueProtocol {
     public static final byte PUT = 1;
     public static final byte TAKE = 2;
     public static final byte CLAIM = 3;
     public static final byte CHANGE = 4;
+    public static final byte PUT_ALL = 5;
+    public static final byte TAKE_ALL = 6;
+    public static final byte PROBE = 7;
+    public static final byte FIRST = 8;
+    public static final byte COUNT = 9;
+    /// The longest element in a call to a complete node. A longer one needs a later format of the queue.
+    public static final int ELEMENT_BYTES_MAX = 1 << 20;
 
     public static final byte EMPTY = 0;
     public static final byte TAKEN = 1;

@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.protocol.call;
 
 import io.leasehold.structures.Codec;
-import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,17 +10,21 @@ import java.util.stream.Stream;
 /// Defines the protocol by which a node runs the operations of a structure for a client. It is big-endian.
 ///
 /// ```
-/// request  = version:u8 (Open | Close | Query | Update)
+/// request  = version:u8 (Open | Close | Query | Update | Wait)
 /// Open     = 1:u8 description               its response holds handle:u64
 /// Close    = 2:u8 handle:u64
 /// Query    = 3:u8 handle:u64 operations
 /// Update   = 4:u8 handle:u64 lane:u8 sequence:u64 operations
+/// Wait     = 5:u8 handle:u64 lane:u8 sequence:u64 micros:u32 operations
 /// response = status:u8 results
 /// bytes    = length:u32 byte*
 /// ```
 ///
 /// A client has one update in flight on each *lane*, and numbers them. The node keeps the last response of a lane, so an update that is
 /// sent again after a lost response takes effect once.
+///
+/// A *complete* node, which is one after 0.4.0, also takes a query on a map or a queue with the handle 0. Only such a node takes a Wait:
+/// an update that it may hold back for so many microseconds, until that would have an effect.
 public final class StructureCalls {
     public static final String PROVIDER = "leasehold.structures";
     public static final byte VERSION = 1;
@@ -30,6 +33,7 @@ public final class StructureCalls {
     public static final byte CLOSE = 2;
     public static final byte QUERY = 3;
     public static final byte UPDATE = 4;
+    public static final byte WAIT = 5;
 
     /// The results follow.
     public static final byte DONE = 0;
@@ -49,17 +53,25 @@ public final class StructureCalls {
     public static final byte CONFIGURE_WORK = (byte) 128;
 
     public static final int LANES = 256;
-    /// Longer entries and elements go one-sidedly: their transfer outweighs the round trips, and the node would have to buffer them.
+    /// The longest entry or element in the operations that 0.4.0 knows.
     public static final int ENTRY_BYTES_MAX = 16 << 10;
-    /// A batch that ends with two values of 1 MiB fits.
-    public static final int REQUEST_BYTES_MAX = 3 << 20;
+    /// The longest value of a map in a call to a complete node. The engine copies it in one step, which the other calls wait for.
+    public static final int VALUE_BYTES_MAX = 16 << 20;
+    /// A batch that ends with two such values fits.
+    public static final int REQUEST_BYTES_MAX = 2 * VALUE_BYTES_MAX + (1 << 20);
+    /// The most operations or elements in a call to a complete node.
+    public static final int BATCH_MAX = 1024;
 
     private StructureCalls() {
     }
 
     /// Returns the description of a structure of `kind` with these codecs.
     public static byte[] describe(byte kind, Codec<?>... codecs) {
-        List<byte[]> names = Stream.of(codecs).map(codec -> codec.name().getBytes(StandardCharsets.UTF_8)).toList();
+        return describeByNames(kind, Stream.of(codecs).map(Codec::name).toList());
+    }
+
+    public static byte[] describeByNames(byte kind, List<String> codecs) {
+        List<byte[]> names = codecs.stream().map(name -> name.getBytes(StandardCharsets.UTF_8)).toList();
         ByteBuffer description = ByteBuffer.allocate(1 + names.stream().mapToInt(StructureCalls::sizeOf).sum()).put(kind);
         names.forEach(name -> putBytes(description, name));
         return description.array();
@@ -88,17 +100,8 @@ public final class StructureCalls {
         return Integer.BYTES + bytes.length;
     }
 
-    private static void putBytes(ByteBuffer into, byte[] bytes) {
+    public static void putBytes(ByteBuffer into, byte[] bytes) {
         into.putInt(bytes.length).put(bytes);
-    }
-
-    /// Writes the length of `bytes`, and returns the room behind it.
-    ///
-    /// @param whole the array of `into`
-    public static MemorySegment putRoom(ByteBuffer into, MemorySegment whole, int length) {
-        int start = into.putInt(length).position();
-        into.position(start + length);
-        return whole.asSlice(start, length);
     }
 
     /// Passes `bytes` and returns their length, or throws [BufferUnderflowException] if they are cut short.

@@ -12,6 +12,14 @@ import java.util.List;
 /// ```
 /// The results say where each entry is, which only 0.2.0 clients use. A 0.2.0 node takes 64 operations at most, and neither the two kinds
 /// with an expected value nor an expiry.
+///
+/// A complete node also takes these, and [ScanPage]. A batch has longer entries and more operations, and its results no addresses.
+///
+/// ```
+/// batch      = -1:u8 time count:u16 (kind:u8 life:u64 key:bytes value:bytes [expected:bytes])*
+/// results    = time (outcome:u8 previous:bytes)*
+/// size       = -3:u8                       results = entries:u64
+/// ```
 public final class MapProtocol {
     /// The code of a kind is its index here.
     public static final List<ChangeKind> KINDS = List.of(ChangeKind.GET, ChangeKind.CONTAINS, ChangeKind.PUT, ChangeKind.SET,
@@ -19,6 +27,11 @@ public final class MapProtocol {
             ChangeKind.REMOVE_EQUAL);
     /// In place of a count.
     public static final int EXPIRE = 0;
+
+    /// In place of the first byte of a time.
+    public static final byte BATCH = -1;
+    public static final byte SCAN = -2;
+    public static final byte SIZE = -3;
 
     public static final byte NOT_RUN = 0;
     public static final byte ABSENT = 1;
@@ -30,6 +43,7 @@ public final class MapProtocol {
     public static final int LOCATION_BYTES = 2 * Long.BYTES + Integer.BYTES;
     /// Without the previous value itself.
     public static final int RESULT_BYTES = 1 + LOCATION_BYTES + Integer.BYTES;
+    public static final int BATCH_RESULT_BYTES = 1 + Integer.BYTES;
     public static final int OPERATION_BYTES = 1 + Long.BYTES + 2 * Integer.BYTES;
 
     private MapProtocol() {

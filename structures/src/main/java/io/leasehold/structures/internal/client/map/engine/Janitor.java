@@ -4,6 +4,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.map.onesided.SubtableReader;
 import io.leasehold.structures.internal.client.map.resize.Resizer;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.HashBits;
@@ -173,7 +174,7 @@ public final class Janitor {
     /// Removes what has expired in the subtable at `cursor`.
     private Expired clean(long cursor, RetryBudget budget) {
         long suffix = SubtableReader.suffix(cursor);
-        Supplier<@Nullable Expired> call = () -> map.driver().calls().expire(suffix);
+        Supplier<@Nullable Expired> call = () -> map.calls().expire(suffix);
         Expired called = map.isManaged() ? map.insist("cleaning", call) : call.get();
         if (called != null) {
             return called;

@@ -1,12 +1,18 @@
 package io.leasehold.structures.internal.client.map.engine;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Suppliers;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
+import io.leasehold.structures.internal.client.map.called.CalledMap;
+import io.leasehold.structures.internal.client.map.called.MapCalls;
+import io.leasehold.structures.internal.client.map.change.MapPath;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
+import io.leasehold.structures.internal.client.map.onesided.MapSweeper;
 import io.leasehold.structures.internal.client.map.resize.Resizer;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.CacheSettings;
@@ -27,11 +33,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the operations of a map on one memory. Thread-safe.
-public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLink link, MapDriver<K, V> driver)
-        implements Engine<MapEngine<K, V>> {
-
+public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     /// About as long as the node lets a request for memory wait for leases to end.
     private static final long MEMORY_WAIT_NANOS = 2_500_000_000L;
+
+    private final MapContext<K, V> context;
+    private final CallLink link;
+    private final MapCalls<K, V> calls;
+    /// A handle that calls hardly ever needs these two, and then does not even load their classes.
+    private final Supplier<Resizer> resizer;
+    private final Supplier<MapDriver<K, V>> oneSided;
+    private final MapPath<K, V> path;
+
+    private MapEngine(MapContext<K, V> context, CallLink link) {
+        this.context = context;
+        this.link = link;
+        calls = new MapCalls<>(context, link);
+        resizer = Suppliers.memoize(() -> new Resizer(context));
+        oneSided = Suppliers.memoize(() -> new MapDriver<>(context, resizer.get()));
+        path = link.isChosen() ? new CalledMap<>(context, link, calls, oneSided) : oneSided.get();
+    }
+
     public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
         return of(context, AccessPath.ONE_SIDED);
     }
@@ -48,13 +70,34 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
         byte[] description = StructureCalls.describe(StructureCalls.MAP, context.codecs().keys(), context.codecs().values());
         AccessPath chosen = hasNearCache ? AccessPath.ONE_SIDED : path;
         TimeLimit timeout = MapRoot.limitOf(context.options());
-        return of(context, context.root().traits().isManaged() ? CallLink.required(context.memory(), chosen, description, timeout)
+        return new MapEngine<>(context, context.root().traits().isManaged()
+                ? CallLink.required(context.memory(), chosen, description, timeout)
                 : new CallLink(context.memory(), chosen, description, timeout));
     }
 
-    private static <K, V> MapEngine<K, V> of(MapContext<K, V> context, CallLink link) {
-        Resizer resizer = new Resizer(context);
-        return new MapEngine<>(context, resizer, link, new MapDriver<>(context, resizer, link));
+    public MapContext<K, V> context() {
+        return context;
+    }
+
+    public CallLink link() {
+        return link;
+    }
+
+    /// The path that the attachment has chosen. The writes of a managed map need a [ManagedDriver] instead.
+    public MapPath<K, V> path() {
+        return path;
+    }
+
+    public MapCalls<K, V> calls() {
+        return calls;
+    }
+
+    MapPath<K, V> oneSided() {
+        return oneSided.get();
+    }
+
+    public Resizer resizer() {
+        return resizer.get();
     }
 
     public boolean isManaged() {
@@ -122,9 +165,9 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
     private void settle(DeclineReason obstacle, RetryBudget budget) {
         try {
             if (obstacle.fullSubtable() != 0) {
-                boolean _ = resizer.split(obstacle.hash(), obstacle.fullSubtable(), budget);
+                boolean _ = resizer().split(obstacle.hash(), obstacle.fullSubtable(), budget);
             } else {
-                resizer.finish(obstacle.hash(), 0, budget);
+                resizer().finish(obstacle.hash(), 0, budget);
             }
         } catch (OutcomeUnknownException _) {
             // The operation itself has not run, and the steps of a split can be repeated.
@@ -137,7 +180,7 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
 
     @Override
     public MapEngine<K, V> on(Memory memory) {
-        return of(context.on(memory), link.on(memory));
+        return new MapEngine<>(context.on(memory), link.on(memory));
     }
 
     @Override
@@ -152,6 +195,11 @@ public record MapEngine<K, V>(MapContext<K, V> context, Resizer resizer, CallLin
 
     @Override
     public Sweeper sweeper() {
-        return new MapSweeper(context, resizer);
+        return new MapSweeper(context, resizer());
+    }
+
+    @Override
+    public boolean readsAtRest() {
+        return link.isChosen() && link.isComplete();
     }
 }

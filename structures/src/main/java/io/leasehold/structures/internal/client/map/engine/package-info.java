@@ -1,2 +1,2 @@
-/// The operations of one attachment to a map, one-sided or by calls: lookups, updates, batches, scans and expiry.
+/// One attachment to a map: it chooses between calls and one-sided verbs, and looks after expiry and managed maps.
 package io.leasehold.structures.internal.client.map.engine;

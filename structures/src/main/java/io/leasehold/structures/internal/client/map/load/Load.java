@@ -4,7 +4,7 @@ import com.google.common.base.Throwables;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;

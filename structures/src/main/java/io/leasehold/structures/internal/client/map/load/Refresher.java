@@ -6,7 +6,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.value.ArrayCodec;

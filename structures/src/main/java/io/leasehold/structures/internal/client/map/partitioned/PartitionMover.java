@@ -13,9 +13,9 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.AttachmentFactory;
 import io.leasehold.structures.internal.client.handle.Handle;
-import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
@@ -155,7 +155,7 @@ public record PartitionMover(PartitionTable table, Pacing pacing) {
             DirectMap<byte[], byte[]> target = open(fresh, source.count(),
                     table.partitionTraits().orLater(source.handle().engine().context().root().traits()));
             try {
-                Supplier<List<MapScan.Found<byte[], byte[]>>> groups = source.scan();
+                Supplier<List<ScannedEntry<byte[], byte[]>>> groups = source.scan();
                 copy(() -> source.withDeadlines(groups.get()), target);
             } finally {
                 target.close();
@@ -165,13 +165,13 @@ public record PartitionMover(PartitionTable table, Pacing pacing) {
         }
     }
 
-    private static void copy(Supplier<List<MapScan.Found<byte[], byte[]>>> groups, DirectMap<byte[], byte[]> target) {
+    private static void copy(Supplier<List<ScannedEntry<byte[], byte[]>>> groups, DirectMap<byte[], byte[]> target) {
         for (boolean hasMore = true; hasMore;) {
             MapStore.Changes<byte[], byte[]> load = new MapStore.Changes<>("a move", true);
             for (long bytes = 0; hasMore && load.to < LOAD_KEYS && bytes < LOAD_BYTES;) {
-                List<MapScan.Found<byte[], byte[]>> group = groups.get();
+                List<ScannedEntry<byte[], byte[]>> group = groups.get();
                 hasMore = !group.isEmpty();
-                for (MapScan.Found<byte[], byte[]> entry : group) {
+                for (ScannedEntry<byte[], byte[]> entry : group) {
                     load.add(entry.key().value(), Change.set(target.codecs().values(), entry.value().value(), entry.lifeNanos()));
                     bytes += entry.valueBytes().byteSize();
                 }

@@ -16,18 +16,18 @@ import io.leasehold.structures.NearCache;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.async.HandleTimer;
 import io.leasehold.structures.internal.client.handle.Handle;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
-import io.leasehold.structures.internal.client.map.state.Directory;
+import io.leasehold.structures.internal.client.map.engine.MapWalk;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -295,7 +295,7 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         for (CompletableFuture<Void> ended : steps) {
             if (ended.isCompletedExceptionally()) {
                 Throwables.throwIfInstanceOf(ended.exceptionNow(), Error.class);
-                failure = MapDriver.joined(failure, (RuntimeException) ended.exceptionNow());
+                failure = BulkChange.joined(failure, (RuntimeException) ended.exceptionNow());
             }
         }
         if (failure != null) {
@@ -305,13 +305,13 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     /// It puts off the partitions that it cannot reach, so that a caller gets all other entries before the failure.
     @Override
-    public Supplier<List<MapScan.Found<K, V>>> scan() {
+    public Supplier<List<ScannedEntry<K, V>>> scan() {
         Deque<Walk> ahead = partitions.stream().map(Walk::new).collect(Collectors.toCollection(ArrayDeque::new));
         return () -> {
             while (!ahead.isEmpty()) {
                 Walk walk = ahead.getFirst();
                 try {
-                    List<MapScan.Found<K, V>> group = walk.partition.call(walk::next);
+                    List<ScannedEntry<K, V>> group = walk.partition.call(walk.entries::next);
                     if (!group.isEmpty()) {
                         return group;
                     }
@@ -331,21 +331,11 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     /// The scan of one partition, which goes on where that has moved to.
     private final class Walk {
         final PartitionRoute<K, V> partition;
+        final MapWalk<K, V> entries = new MapWalk<>();
         boolean wasPutOff;
-        private @Nullable MapScan<K, V> scan;
-        /// Each heap's handle has its own.
-        private @Nullable Directory directory;
 
         Walk(PartitionRoute<K, V> partition) {
             this.partition = partition;
-        }
-
-        List<MapScan.Found<K, V>> next(MapEngine<K, V> map) {
-            if (scan == null || !map.context().directory().equals(directory)) {
-                scan = scan == null ? new MapScan<>(map.context()) : scan.on(map.context());
-                directory = map.context().directory();
-            }
-            return scan.next(map.context().memory());
         }
     }
 

@@ -9,7 +9,7 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -162,7 +162,7 @@ public final class ReplicaReader {
 
     /// Starts a scan, and returns the source of its groups, with the values of the rows that are not due. It begins in a copy that has all
     /// completed writes. Since it is weakly consistent, it needs no authority after that.
-    Supplier<List<MapScan.Found<byte[], byte[]>>> scan() {
+    Supplier<List<ScannedEntry<byte[], byte[]>>> scan() {
         ReplicaTable.Scan scan = new ReplicaTable.Scan(0);
         AtomicReference<@Nullable View> source = new AtomicReference<>();
         return () -> {
@@ -171,12 +171,12 @@ public final class ReplicaReader {
                 View from = source.updateAndGet(known -> known != null ? known : current(deadline));
                 if (from != null) {
                     try {
-                        List<MapScan.Found<byte[], byte[]>> group = scan.next(from.table);
+                        List<ScannedEntry<byte[], byte[]>> group = scan.next(from.table);
                         long timeMicros = from.originMicros + clock.getAsLong() / 1000;
-                        List<MapScan.Found<byte[], byte[]>> live = group.stream().<MapScan.Found<byte[], byte[]>>mapMulti((found, out) -> {
+                        List<ScannedEntry<byte[], byte[]>> live = group.stream().<ScannedEntry<byte[], byte[]>>mapMulti((found, out) -> {
                             byte[] row = found.value().value();
                             if (!Row.isDue(row, timeMicros)) {
-                                out.accept(new MapScan.Found<>(found.key(), Codec.BYTES, Row.value(row), Row.lifeNanos(row, timeMicros)));
+                                out.accept(new ScannedEntry<>(found.key(), Codec.BYTES, Row.value(row), Row.lifeNanos(row, timeMicros)));
                             }
                         }).toList();
                         if (group.isEmpty() || !live.isEmpty()) {

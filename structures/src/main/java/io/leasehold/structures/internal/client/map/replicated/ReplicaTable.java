@@ -11,10 +11,11 @@ import io.leasehold.structures.NearCache;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.handle.AttachmentFactory;
 import io.leasehold.structures.internal.client.handle.Handle;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
+import io.leasehold.structures.internal.client.map.onesided.MapScan;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
@@ -65,7 +66,7 @@ public final class ReplicaTable implements AutoCloseable {
     }
 
     public byte @Nullable [] get(byte[] key) {
-        return handle.call(false, map -> map.driver().get(key));
+        return handle.call(false, map -> map.path().get(key));
     }
 
     /// The row of each key, or `null`.
@@ -83,7 +84,7 @@ public final class ReplicaTable implements AutoCloseable {
     /// Registers this handle as a writer, as if it had changed a row.
     public void countAsWriter() {
         handle.call(false, map -> {
-            ((LeasedMemory) map.context().memory()).prepareCall(true);
+            ((LeasedMemory) map.context().memory()).prepareUpdate();
             return map;
         });
     }
@@ -92,7 +93,7 @@ public final class ReplicaTable implements AutoCloseable {
         for (int first = 0; first < keys.size(); first += MapDriver.BATCH_KEYS) {
             int from = first;
             handle.call(false, map -> {
-                map.driver().runBatch("batch", keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
+                map.path().runBatch("batch", keys, changes, from, Math.min(keys.size(), from + MapDriver.BATCH_KEYS));
                 return changes;
             });
         }
@@ -114,7 +115,7 @@ public final class ReplicaTable implements AutoCloseable {
         }
 
         /// The next keys and rows; none at the end. After a failure the walk goes on where it was.
-        public List<MapScan.Found<byte[], byte[]>> next(ReplicaTable copy) {
+        public List<ScannedEntry<byte[], byte[]>> next(ReplicaTable copy) {
             MapContext<byte[], byte[]> context = copy.handle.engine().context();
             MapScan<byte[], byte[]> current = scan == null ? new MapScan<>(context).from(position)
                     : copy.equals(table) ? scan : scan.on(context);

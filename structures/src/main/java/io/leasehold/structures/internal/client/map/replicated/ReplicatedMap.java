@@ -6,13 +6,13 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.NearCache;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.Intent;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Intent;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
@@ -287,7 +287,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
                 try {
                     steps.get(done++).take(outcome);
                 } catch (RuntimeException e) {
-                    failure = MapDriver.joined(failure, e);
+                    failure = BulkChange.joined(failure, e);
                 }
             }
             if (failure != null) {
@@ -307,14 +307,14 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
-    public Supplier<List<MapScan.Found<K, V>>> scan() {
-        Deque<Supplier<List<MapScan.Found<byte[], byte[]>>>> scans =
+    public Supplier<List<ScannedEntry<K, V>>> scan() {
+        Deque<Supplier<List<ScannedEntry<byte[], byte[]>>>> scans =
                 partitions.stream().map(partition -> partition.reader.scan()).collect(Collectors.toCollection(ArrayDeque::new));
         return () -> {
             while (!scans.isEmpty()) {
-                List<MapScan.Found<byte[], byte[]>> group = scans.getFirst().get();
+                List<ScannedEntry<byte[], byte[]>> group = scans.getFirst().get();
                 if (!group.isEmpty()) {
-                    return group.stream().map(found -> new MapScan.Found<>(Stored.read(codecs.keys(), found.key().bytes()),
+                    return group.stream().map(found -> new ScannedEntry<>(Stored.read(codecs.keys(), found.key().bytes()),
                             codecs.values(), found.valueBytes(), found.lifeNanos())).toList();
                 }
                 scans.removeFirst();

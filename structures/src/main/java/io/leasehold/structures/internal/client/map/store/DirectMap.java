@@ -8,19 +8,20 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.handle.Pinned;
-import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.MapPath;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.JanitorTimer;
 import io.leasehold.structures.internal.client.map.engine.ManagedCalls;
 import io.leasehold.structures.internal.client.map.engine.ManagedDriver;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.engine.MapWalk;
 import io.leasehold.structures.internal.client.map.engine.ReadReports;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.format.map.CacheSettings;
-import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.Counts;
@@ -32,7 +33,6 @@ import io.leasehold.structures.internal.retry.Pacing;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -60,8 +60,8 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         reports = new ReadReports<>(calls);
     }
 
-    private ManagedDriver<K, V> managed(MapEngine<K, V> map) {
-        return new ManagedDriver<>(map, reports);
+    private MapPath<K, V> path(MapEngine<K, V> map) {
+        return map.isManaged() ? new ManagedDriver<>(map, reports) : map.path();
     }
 
     public Handle<MapEngine<K, V>> handle() {
@@ -143,75 +143,62 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public @Nullable V get(K key) {
+        MapEngine<K, V> resting = handle().resting();
+        if (resting != null) {
+            Change<V> read = Change.get(codecs().values());
+            if (resting.calls().tryRun(List.of(key), List.of(read), 0, 1)) {
+                return read.previous();
+            }
+        }
         return calls.<K, @Nullable V>call(key, get);
     }
 
     private @Nullable V read(MapEngine<K, V> map, K key) {
-        return map.isManaged() ? managed(map).get(key) : map.driver().get(key);
+        return path(map).get(key);
     }
 
     @Override
     public Change<V> run(String operation, K key, Change<V> change) {
-        return calls.call(map -> {
-            if (!map.isManaged()) {
-                return map.driver().run(operation, key, change);
-            }
-            managed(map).run(operation, List.of(key), List.of(change));
-            return change;
-        });
+        MapEngine<K, V> resting = change.writes() ? null : handle().resting();
+        return resting != null && resting.calls().tryRun(List.of(key), List.of(change), 0, 1) ? change
+                : calls.call(map -> path(map).run(operation, key, change));
     }
 
     @Override
     public Remapping<V> run(String operation, K key, Remapping<V> remapping) {
-        return calls.call(map -> {
-            if (!map.isManaged()) {
-                return map.driver().run(operation, key, remapping);
-            }
-            managed(map).runAll(operation, List.of(key), List.of(remapping));
-            return remapping;
-        });
+        return calls.call(map -> path(map).run(operation, key, remapping));
     }
 
     @Override
-    public void run(Changes<K, V> changes) {
-        calls.call(changes, runBatch);
+    public void run(Changes<K, V> some) {
+        MapEngine<K, V> resting = handle().resting();
+        if (resting == null || Change.anyWrites(some.changes, some.from, some.to)
+                || !resting.calls().tryRun(some.keys, some.changes, some.from, some.to)) {
+            calls.call(some, runBatch);
+        }
     }
 
     private Changes<K, V> run(MapEngine<K, V> map, Changes<K, V> some) {
-        if (map.isManaged()) {
-            managed(map).run(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
-        } else if (some.isLoad) {
-            map.driver().load(some.operation, some.keys.subList(some.from, some.to), some.changes.subList(some.from, some.to));
-        } else {
-            map.driver().runBatch(some.operation, some.keys, some.changes, some.from, some.to);
-        }
+        path(map).runBatch(some.operation, some.keys, some.changes, some.from, some.to);
         return some;
     }
 
     @Override
     public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
-        calls.run(map -> {
-            if (map.isManaged()) {
-                managed(map).runAll(operation, keys, remappings);
-            } else {
-                map.driver().runAll(operation, keys, remappings);
-            }
-        });
+        calls.run(map -> path(map).runAll(operation, keys, remappings));
     }
 
     @Override
     public long count() {
         janitor.checkSoon();
-        return calls.call(map -> map.context().counters().count(map.context().budget("mappingCount")));
+        return calls.call(map -> map.path().count());
     }
 
     @Override
-    public Supplier<List<MapScan.Found<K, V>>> scan() {
+    public Supplier<List<ScannedEntry<K, V>>> scan() {
         Pinned<MapEngine<K, V>> map = new Pinned<>(calls);
-        Map<MapRoot, MapScan<K, V>> scans = HashMap.newHashMap(1);
-        // The first step may re-create the map, whose shape may then be another.
-        return () -> map.call(engine -> scans.computeIfAbsent(engine.context().root(), _ -> new MapScan<>(engine.context()))
-                .next(engine.context().memory()));
+        MapWalk<K, V> walk = new MapWalk<>();
+        return () -> map.call(walk::next);
     }
 
     /// A listener reads again and again. That must not keep a handle that has once written from giving its memory and leases back.
@@ -267,7 +254,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     }
 
     /// Returns the entries of a scan with the time that they would live if they were read all the while.
-    public List<MapScan.Found<K, V>> withDeadlines(List<MapScan.Found<K, V>> group) {
+    public List<ScannedEntry<K, V>> withDeadlines(List<ScannedEntry<K, V>> group) {
         return calls.call(map -> {
             if (!map.isCache() || !map.link().isCurrent() || group.isEmpty()) {
                 return group;

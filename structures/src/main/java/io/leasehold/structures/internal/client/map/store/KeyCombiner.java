@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.client.map.store;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.structures.internal.client.map.engine.Change;
+import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.value.Stored;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package io.leasehold.structures.internal.client.map.store;
 
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -33,6 +33,11 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
     /// As [#run(String, Object, Change)].
     Remapping<V> run(String operation, K key, Remapping<V> remapping);
 
+    /// Whether [#run(Changes)] takes any changes as a [load][Changes#isLoad], and not only writes.
+    default boolean loadsAll() {
+        return false;
+    }
+
     /// Carries out changes together, in any order.
     void run(Changes<K, V> changes);
 
@@ -49,7 +54,7 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
     void clearNearCache();
 
     /// Starts a scan, and returns the source of its groups; an empty one is the last.
-    Supplier<List<MapScan.Found<K, V>>> scan();
+    Supplier<List<ScannedEntry<K, V>>> scan();
 
     /// The changes of a batch from `from` to before `to`. A batch reuses this object, so that it allocates nothing.
     final class Changes<K, V> {

@@ -2,9 +2,9 @@ package io.leasehold.structures.internal.client.map.store;
 
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.Replaceable;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -115,11 +115,11 @@ public final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
 
     /// A scan stays on the map that its first step has reached.
     @Override
-    public Supplier<List<MapScan.Found<K, V>>> scan() {
-        List<Supplier<List<MapScan.Found<K, V>>>> begun = new ArrayList<>(1);
+    public Supplier<List<ScannedEntry<K, V>>> scan() {
+        List<Supplier<List<ScannedEntry<K, V>>>> begun = new ArrayList<>(1);
         return () -> !begun.isEmpty() ? begun.getFirst().get() : store.apply(map -> {
-            Supplier<List<MapScan.Found<K, V>>> groups = map.scan();
-            List<MapScan.Found<K, V>> first = groups.get();
+            Supplier<List<ScannedEntry<K, V>>> groups = map.scan();
+            List<ScannedEntry<K, V>> first = groups.get();
             begun.add(groups);
             return first;
         });

@@ -24,6 +24,11 @@ public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
     void requireCurrentNodes(String obstacle);
 
     @Override
+    default boolean loadsAll() {
+        return true;
+    }
+
+    @Override
     default EventPage events(int partition, Position after) {
         return onPartition(partition, map -> map.events(after));
     }

@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.client.map.view;
 
-import io.leasehold.structures.internal.client.map.engine.MapScan;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Iterator;
 import java.util.List;
@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /// The iterator behind all views of a map: weakly consistent, as those of [java.util.concurrent.ConcurrentHashMap].
 final class MapIterator<K, V, T> implements Iterator<T> {
     private final StoredEntries<K, V> entries;
-    private final Supplier<List<MapScan.Found<K, V>>> scan;
-    private final Function<MapScan.Found<K, V>, T> element;
-    private List<MapScan.Found<K, V>> group = List.of();
+    private final Supplier<List<ScannedEntry<K, V>>> scan;
+    private final Function<ScannedEntry<K, V>, T> element;
+    private List<ScannedEntry<K, V>> group = List.of();
     private int position;
     private @Nullable Stored<K> last;
 
-    MapIterator(StoredEntries<K, V> entries, Supplier<List<MapScan.Found<K, V>>> scan, Function<MapScan.Found<K, V>, T> element) {
+    MapIterator(StoredEntries<K, V> entries, Supplier<List<ScannedEntry<K, V>>> scan, Function<ScannedEntry<K, V>, T> element) {
         this.element = element;
         this.entries = entries;
         this.scan = scan;
@@ -38,7 +38,7 @@ final class MapIterator<K, V, T> implements Iterator<T> {
         if (!hasNext()) {
             throw new NoSuchElementException("the map has no more entries");
         }
-        MapScan.Found<K, V> found = group.get(position++);
+        ScannedEntry<K, V> found = group.get(position++);
         last = found.key();
         return element.apply(found);
     }

@@ -4,10 +4,10 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.client.map.engine.Change;
-import io.leasehold.structures.internal.client.map.engine.MapDriver;
-import io.leasehold.structures.internal.client.map.engine.MapScan;
-import io.leasehold.structures.internal.client.map.engine.Remapping;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Remapping;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
+import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.memory.BulkChange;
@@ -172,7 +172,7 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         }
     }
 
-    private Iterator<MapScan.Found<K, V>> undecoded() {
+    private Iterator<ScannedEntry<K, V>> undecoded() {
         return Stream.generate(store.get().scan()).takeWhile(group -> !group.isEmpty()).flatMap(List::stream).iterator();
     }
 
@@ -214,11 +214,12 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         boolean _ = removeByScan(() -> deleteAll(store.get().scan()) > 0);
     }
 
-    private long deleteAll(Supplier<List<MapScan.Found<K, V>>> scan) {
+    private long deleteAll(Supplier<List<ScannedEntry<K, V>>> scan) {
+        boolean isLoad = store.get().loadsAll();
         return BulkChange.run(bulk -> {
-            for (List<MapScan.Found<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
-                for (List<MapScan.Found<K, V>> some : Lists.partition(group, MapDriver.BATCH_KEYS)) {
-                    MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", false);
+            for (List<ScannedEntry<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
+                for (List<ScannedEntry<K, V>> some : Lists.partition(group, isLoad ? group.size() : MapDriver.BATCH_KEYS)) {
+                    MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", isLoad);
                     some.forEach(found -> deletions.add(found.key().value(), Change.delete(codec).at(found.key())));
                     try {
                         store.get().run(deletions);

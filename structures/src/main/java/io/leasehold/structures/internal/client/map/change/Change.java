@@ -1,13 +1,15 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.change;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.map.state.LocationCache;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +93,25 @@ public final class Change<V> implements Intent<V> {
         return OutcomeUnknownException.of("the write has taken effect, but the previous value could not be read", cause);
     }
 
+    /// Whether one of the changes from `from` to before `to` may write.
+    public static boolean anyWrites(List<? extends Change<?>> changes, int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (changes.get(i).writes()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// The index of the first of those that is not done, or `to`.
+    public static int firstUndone(List<? extends Change<?>> changes, int from, int to) {
+        int index = from;
+        while (index < to && changes.get(index).isDone()) {
+            index++;
+        }
+        return index;
+    }
+
     /// Becomes another operation.
     ///
     /// @param newValue the value to write, if `newKind` writes one
@@ -113,7 +134,7 @@ public final class Change<V> implements Intent<V> {
     }
 
     /// As [#previous()], once: from then on this can be used for another entry.
-    @Nullable V takePrevious() {
+    public @Nullable V takePrevious() {
         V taken = previous;
         previous = null;
         return taken;
@@ -125,7 +146,7 @@ public final class Change<V> implements Intent<V> {
     }
 
     /// Whether it has its result, so that a retry of its batch must leave it out.
-    boolean isDone() {
+    public boolean isDone() {
         return isDone;
     }
 
@@ -144,7 +165,7 @@ public final class Change<V> implements Intent<V> {
     }
 
     /// An encoding with which an entry is sure to be changed, if the kind [compares][ChangeKind#compares()] and one is known.
-    @Nullable MemorySegment expectedBytes() {
+    public @Nullable MemorySegment expectedBytes() {
         return kind.compares() && expected instanceof Expected known ? known.bytes() : null;
     }
 
@@ -177,7 +198,7 @@ public final class Change<V> implements Intent<V> {
     }
 
     /// Whether it only asks for the value.
-    boolean isGet() {
+    public boolean isGet() {
         return kind == ChangeKind.GET;
     }
 
@@ -248,6 +269,17 @@ public final class Change<V> implements Intent<V> {
             previous = readsValue() ? codec.decode(bytes) : null;
             action = kind.action(true);
         }
+        return action;
+    }
+
+    /// As [#present], for a value that lies in an array.
+    public Action presentIn(byte[] bytes, int at, int length) {
+        if (expected != null) {
+            return present(MemorySegment.ofArray(bytes).asSlice(at, length));
+        }
+        wasPresent = true;
+        previous = readsValue() ? ArrayCodec.decode(codec, bytes, at, length) : null;
+        action = kind.action(true);
         return action;
     }
 

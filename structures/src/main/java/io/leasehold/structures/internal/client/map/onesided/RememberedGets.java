@@ -1,9 +1,10 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.state.LocationCache;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.BlockView;
@@ -11,6 +12,7 @@ import io.leasehold.structures.internal.format.map.BucketPair;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
 import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import java.lang.foreign.MemorySegment;
@@ -223,7 +225,7 @@ final class RememberedGets<K, V> {
         try {
             return take(groups[takenCount++], from, changes, first);
         } catch (RuntimeException e) {
-            failure = MapDriver.joined(failure, e);
+            failure = BulkChange.joined(failure, e);
             return 0;
         }
     }

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.structures.internal.client.map.state.Directory;
 import io.leasehold.structures.internal.client.map.state.MapContext;
@@ -12,18 +12,18 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
 
 /// Reads the subtable that has the keys of a suffix, wherever splits and merges have put them. For one thread.
-final class SubtableReader {
+public final class SubtableReader {
     private final MapContext<?, ?> context;
     private final long[] words;
     private long address;
 
-    SubtableReader(MapContext<?, ?> context) {
+    public SubtableReader(MapContext<?, ?> context) {
         this.context = context;
         words = new long[context.shape().words()];
     }
 
     /// Reads the subtable with keys whose hashes end in `suffix`, and, if it is deeper than that, go on with zeros.
-    void read(Access access, long suffix, RetryBudget budget) {
+    public void read(Access access, long suffix, RetryBudget budget) {
         Directory.Entry place = context.directory().read(access, suffix);
         while (true) {
             MemorySegment.copy(access.readNow(place.subtable(), context.shape().bytes()), LittleEndian.WORD, 0, words, 0, words.length);
@@ -52,40 +52,40 @@ final class SubtableReader {
     }
 
     /// The cursor is a suffix with its bits reversed: so a split divides what is ahead, and puts nothing behind.
-    static long suffix(long cursor) {
+    public static long suffix(long cursor) {
         return Long.reverse(cursor) >>> Long.SIZE - HashBits.DEPTH_MAX;
     }
 
     /// The cursor behind the subtable that was read last, at `cursor`; 0 after the last subtable.
-    long behind(long cursor) {
+    public long behind(long cursor) {
         return behind(cursor, depth());
     }
 
     /// The same for a subtable of `depth`.
-    static long behind(long cursor, int depth) {
+    public static long behind(long cursor, int depth) {
         int below = HashBits.DEPTH_MAX - depth;
         return (cursor >>> below) + 1 << below & (1L << HashBits.DEPTH_MAX) - 1;
     }
 
     /// The words of the subtable that was read last; changed by the next reading.
-    long[] words() {
+    public long[] words() {
         return words;
     }
 
-    boolean isEntry(int position) {
+    public boolean isEntry(int position) {
         return !SubtableShape.isHeader(position) && SlotWord.isCommitted(words[position]);
     }
 
-    int depth() {
+    public int depth() {
         return HeaderWord.depth(words[0]);
     }
 
-    long address() {
+    public long address() {
         return address;
     }
 
     /// The address of the word at `position`.
-    long address(int position) {
+    public long address(int position) {
         return address + (long) position * Long.BYTES;
     }
 }

@@ -1,8 +1,10 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.state.LocationCache;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.map.state.NearEntries;

@@ -1,6 +1,7 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.state.ExpiryClock;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.HashBits;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 /// What has to happen next to a [MapOperation].
 enum MapStep {

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.change;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.protocol.map.Action;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import io.leasehold.structures.internal.client.map.state.LocationCache;

@@ -1,8 +1,8 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.structures.Codec;
 import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.HashBits;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
@@ -39,20 +39,6 @@ public final class MapScan<K, V> {
     static final int GROUP = 64;
     private static final int FINGERPRINTS = 256;
     private static final int GROUP_BYTES_MAX = 1 << 20;
-
-    /// An entry as it was met.
-    ///
-    /// @param valueBytes a copy on the heap. It is decoded on demand, so that an entry which the codec refuses can be removed.
-    /// @param lifeNanos how much longer it lives; 0 if it does not expire
-    public record Found<K, V>(Stored<K> key, Codec<V> codec, MemorySegment valueBytes, long lifeNanos) {
-        public Stored<V> value() {
-            return new Stored<>(codec.decode(valueBytes), valueBytes);
-        }
-
-        public Found<K, V> living(long nanos) {
-            return new Found<>(key, codec, valueBytes, nanos);
-        }
-    }
 
     /// Keys that are still to be met: those whose hashes end in the `depth` bits `suffix`, from fingerprint `from` on.
     private record Part(long suffix, int depth, int from) {
@@ -101,8 +87,8 @@ public final class MapScan<K, V> {
     }
 
     /// The next entries; none if there are no more.
-    public List<Found<K, V>> next(Memory memory) {
-        List<Found<K, V>> group = new ArrayList<>(GROUP);
+    public List<ScannedEntry<K, V>> next(Memory memory) {
+        List<ScannedEntry<K, V>> group = new ArrayList<>(GROUP);
         RetryBudget budget = context.budget("iteration");
         while (group.isEmpty() && !ahead.isEmpty()) {
             try (Access access = since == null ? memory.access() : memory.access(since)) {
@@ -142,7 +128,7 @@ public final class MapScan<K, V> {
     }
 
     /// Reads the blocks of the next entries of the first part, and moves its beginning behind them.
-    private void readGroup(Access access, List<Found<K, V>> group) {
+    private void readGroup(Access access, List<ScannedEntry<K, V>> group) {
         int end = part().from();
         int first = starts[end];
         int bytes = 0;
@@ -183,7 +169,7 @@ public final class MapScan<K, V> {
     }
 
     /// Reads the blocks of entries `[first, end)` of the order with one doorbell.
-    private void readBlocks(Access access, int first, int end, List<Found<K, V>> group) {
+    private void readBlocks(Access access, int first, int end, List<ScannedEntry<K, V>> group) {
         int[] lengths = new int[end - first];
         access.next();
         for (int i = first; i < end; i++) {
@@ -218,7 +204,7 @@ public final class MapScan<K, V> {
         return true;
     }
 
-    private void meetAll(Access access, int[] lengths, int first, List<Found<K, V>> group) {
+    private void meetAll(Access access, int[] lengths, int first, List<ScannedEntry<K, V>> group) {
         for (int i = 0; i < lengths.length; i++) {
             MemorySegment block = access.data(i);
             if (SlotWord.units(words[order[first + i]]) == SlotWord.LARGE) {
@@ -247,7 +233,7 @@ public final class MapScan<K, V> {
         }
     }
 
-    private void meet(MemorySegment block, List<Found<K, V>> group) {
+    private void meet(MemorySegment block, List<ScannedEntry<K, V>> group) {
         if (!KeyValueBlock.isKeyIntact(block) || !KeyValueBlock.isValueIntact(block)) {
             throw new StaleAccess("a block was not as it was written", null);
         }
@@ -263,7 +249,7 @@ public final class MapScan<K, V> {
         }
         Stored<K> stored = Stored.read(context.codecs().keys(), key);
         if (met.add(stored.content())) {
-            group.add(new Found<>(stored, context.codecs().values(),
+            group.add(new ScannedEntry<>(stored, context.codecs().values(),
                     MemorySegment.ofArray(KeyValueBlock.value(block).toArray(ValueLayout.JAVA_BYTE)),
                     context.expiry().lifeNanos(KeyValueBlock.expiry(block))));
         }

@@ -1,13 +1,17 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.NoInline;
-import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.map.change.Change;
+import io.leasehold.structures.internal.client.map.change.Intent;
+import io.leasehold.structures.internal.client.map.change.MapPath;
+import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.resize.Resizer;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Pool;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
@@ -17,7 +21,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Carries operations out: one, or several at once whose phases share doorbells. Thread-safe.
-public final class MapDriver<K, V> {
+public final class MapDriver<K, V> implements MapPath<K, V> {
     private static final System.Logger LOG = System.getLogger(MapDriver.class.getName());
     /// Keys whose operations run at once in a batch.
     public static final int BATCH_KEYS = 64;
@@ -35,18 +39,12 @@ public final class MapDriver<K, V> {
 
     private final MapContext<K, V> context;
     private final Resizer resizer;
-    private final MapCalls<K, V> calls;
     private final Pool<Run> idle = new Pool<>(POOLED_RUNS);
     private final Pool<RememberedGets<K, V>> idleGets = new Pool<>(POOLED_RUNS);
 
-    MapDriver(MapContext<K, V> context, Resizer resizer, CallLink link) {
-        calls = new MapCalls<>(context, link);
+    public MapDriver(MapContext<K, V> context, Resizer resizer) {
         this.context = context;
         this.resizer = resizer;
-    }
-
-    MapCalls<K, V> calls() {
-        return calls;
     }
 
     private Run borrow() {
@@ -57,11 +55,8 @@ public final class MapDriver<K, V> {
     /// Carries out one operation.
     ///
     /// @param name of the operation, for messages
+    @Override
     public <I extends Intent<V>> I run(String name, K key, I intent) {
-        Intent<V> wanted = intent;
-        if (wanted instanceof Change<V> change && calls.isReady(change.writes(), 1) && call(key, change)) {
-            return intent;
-        }
         Run run = borrow();
         try {
             run.carryOut(name, key, intent);
@@ -71,41 +66,14 @@ public final class MapDriver<K, V> {
         }
     }
 
-    private boolean call(K key, Change<V> change) {
-        calls.run(List.of(key), List.of(change), 0, 1);
-        return change.isDone();
-    }
-
-    /// Returns whether the node has carried out all of the changes.
-    private boolean call(List<K> keys, List<Change<V>> changes, int first, int end) {
-        boolean writes = false;
-        for (int i = first; i < end && !writes; i++) {
-            writes = changes.get(i).writes();
-        }
-        if (!calls.isReady(writes, end - first)) {
-            return false;
-        }
-        calls.run(keys, changes, first, end);
-        for (int i = first; i < end; i++) {
-            if (!changes.get(i).isDone()) {
-                return false;
-            }
-        }
-        return true;
+    @Override
+    public long count() {
+        return context.counters().count(context.budget("mappingCount"));
     }
 
     /// The value of an entry, if there is one.
+    @Override
     public @Nullable V get(K key) {
-        if (calls.isReady(false, 1)) {
-            Change<V> get = Change.get(context.codecs().values());
-            if (call(key, get)) {
-                return get.previous();
-            }
-        }
-        return getOneSidedly(key);
-    }
-
-    @Nullable V getOneSidedly(K key) {
         Run run = borrow();
         try {
             run.carryOut("get", key, run.get);
@@ -120,24 +88,15 @@ public final class MapDriver<K, V> {
     ///
     /// All are carried out as far as they can be, whatever becomes of some; then a failure is thrown, one that is in doubt first.
     /// Those that an earlier call has carried out are left out.
-    ///
-    /// @param end at most [#BATCH_KEYS] behind `first`
+    /// A failure among [#BATCH_KEYS] changes leaves the later ones undone.
+    @Override
     public void runBatch(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
-        if (!call(keys, changes, first, end)) {
-            runOneSidedly(name, keys, changes, first, end);
+        for (int from = first; from < end; from += BATCH_KEYS) {
+            runTogether(name, keys, changes, from, Math.min(end, from + BATCH_KEYS));
         }
     }
 
-    /// Carries out any number of changes, in any order. After a failure, any of them may be left undone.
-    public void load(String name, List<K> keys, List<Change<V>> changes) {
-        if (!call(keys, changes, 0, keys.size())) {
-            for (int from = 0; from < keys.size(); from += BATCH_KEYS) {
-                runBatch(name, keys, changes, from, Math.min(keys.size(), from + BATCH_KEYS));
-            }
-        }
-    }
-
-    void runOneSidedly(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
+    private void runTogether(String name, List<K> keys, List<Change<V>> changes, int first, int end) {
         long all = 0;
         for (int i = first; i < end; i++) {
             all |= changes.get(i).isDone() ? 0 : 1L << i - first;
@@ -153,6 +112,7 @@ public final class MapDriver<K, V> {
     }
 
     /// As [#runBatch], for at most [#BATCH_KEYS] remappings.
+    @Override
     public void runAll(String name, List<K> keys, List<Remapping<V>> remappings) {
         long all = 0;
         for (int i = 0; i < keys.size(); i++) {
@@ -251,7 +211,7 @@ public final class MapDriver<K, V> {
 
         /// Takes note of what kept some from being carried out.
         void fail(@Nullable RuntimeException e) {
-            failure = e == null ? failure : joined(failure, e);
+            failure = e == null ? failure : BulkChange.joined(failure, e);
         }
 
         /// Carries out those whose bits are set, and all that were begun before.
@@ -270,18 +230,6 @@ public final class MapDriver<K, V> {
         void close() {
             runs.forEach(MapDriver.this::close);
         }
-    }
-
-    /// The one of two failures that the caller has to know: that something is in doubt before all else. They may be the same: one
-    /// broken connection leaves all that were on the way in doubt.
-    public static RuntimeException joined(@Nullable RuntimeException first, RuntimeException other) {
-        if (first == null || first == other) {
-            return other;
-        }
-        boolean isOther = other instanceof OutcomeUnknownException && !(first instanceof OutcomeUnknownException);
-        RuntimeException worse = isOther ? other : first;
-        worse.addSuppressed(isOther ? first : other);
-        return worse;
     }
 
     /// What closing one throws is of a session that has ended, of which the caller learns otherwise.
@@ -598,11 +546,11 @@ public final class MapDriver<K, V> {
             } catch (OutcomeUnknownException e) {
                 // The others of the batch are carried out all the same: the caller learns of this one.
                 operation.giveUp();
-                failure = joined(failure, e);
+                failure = BulkChange.joined(failure, e);
             } catch (RuntimeException e) {
                 // A retry of the batch must leave out the decisions that this doorbell has carried.
                 takeExecuted(index + 1, null);
-                throw failure == null ? e : joined(failure, e);
+                throw failure == null ? e : BulkChange.joined(failure, e);
             }
         }
 

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import io.leasehold.structures.internal.client.map.state.SizeCounters;
 import io.leasehold.structures.internal.memory.Access;

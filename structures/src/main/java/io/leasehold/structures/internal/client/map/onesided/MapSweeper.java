@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.map.engine;
+package io.leasehold.structures.internal.client.map.onesided;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.CapacityException;
@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
 ///
 /// It walks the subtables in the janitor's order, so it meets each entry that is present throughout. It withdraws the tentative slots
 /// that it meets, as a rival would: those of dead clients would stay for good, and a live client only repeats its insertion.
-final class MapSweeper implements Sweeper {
+public final class MapSweeper implements Sweeper {
     /// The most steps of one doorbell.
     private static final int GROUP = 64;
     /// A doorbell takes no further block beyond this. On a fragmented heap the allocator keeps the write leases of only the last 64 KiB,
@@ -52,7 +52,7 @@ final class MapSweeper implements Sweeper {
         }
     }
 
-    MapSweeper(MapContext<?, ?> context, Resizer resizer) {
+    public MapSweeper(MapContext<?, ?> context, Resizer resizer) {
         this.context = context;
         this.resizer = resizer;
         memory = context.memory();

@@ -1,0 +1,140 @@
+package io.leasehold.structures.internal.node.queue;
+
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.format.queue.RunBuffer;
+import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.format.queue.SlotPage;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.protocol.call.QueueProtocol;
+import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
+
+/// Looks at the elements that wait in a queue, by the rules of `QueueScan`. It changes nothing. Not thread-safe.
+final class ResidentLook {
+    /// A look at more slots would keep other calls waiting, so it is left to the client.
+    private static final int SLOTS_MAX = 64 << 10;
+    private static final int FIRST_PAGE_SLOTS = 16;
+    private static final int PAGE_SLOTS = 1024;
+    private static final int ATTEMPTS_MAX = 32;
+
+    private final ResidentMemory memory;
+    private final ResidentSegments segments;
+    private final SegmentLayout layout;
+    private final boolean isAcknowledged;
+    private final RunBuffer block;
+
+    // Where the look goes on, and how much it may still read.
+    private long segment;
+    private int position;
+    private int slotsLeft;
+
+    ResidentLook(ResidentMemory memory, ResidentSegments segments, boolean isAcknowledged, RunBuffer block) {
+        this.memory = memory;
+        this.segments = segments;
+        layout = segments.layout;
+        this.isAcknowledged = isAcknowledged;
+        this.block = block;
+    }
+
+    private void begin() {
+        ResidentSegments.Cursor from = isAcknowledged ? segments.first : segments.head;
+        from.update();
+        segment = from.segment;
+        position = from.position;
+        slotsLeft = SLOTS_MAX;
+    }
+
+    private SlotPage page(int slots) {
+        slotsLeft -= slots;
+        if (slotsLeft < 0) {
+            throw new Declined("the look takes too long for a call");
+        }
+        int start = SlotPage.startWithout(position);
+        int end = Math.min(position + slots, layout.slots());
+        long[] words = new long[2 * (end - start)];
+        memory.read(layout.run(segment, start), words, 0, words.length);
+        return new SlotPage(segment, start, end, MemorySegment.ofArray(words));
+    }
+
+    /// Goes on behind `page`, and returns false if nothing had been put there.
+    private boolean pass(SlotPage page) {
+        if (page.firstVacantAnywhere(position) < page.end) {
+            return false;
+        }
+        position = page.end;
+        if (position == layout.slots()) {
+            segment = segments.successor(segment);
+            position = 0;
+        }
+        return segment != 0;
+    }
+
+    int count() {
+        begin();
+        if ((long) SegmentLayout.distance(segment, memory.word(memory.root() + QueueShape.TAIL_AT)) * layout.slots() > SLOTS_MAX) {
+            throw new Declined("the queue is too long for a call");
+        }
+        int count = 0;
+        for (int slots = FIRST_PAGE_SLOTS; ; slots = Math.min(PAGE_SLOTS, layout.slots())) {
+            SlotPage page = page(slots);
+            count += page.waiting(position).cardinality();
+            if (!pass(page)) {
+                return count;
+            }
+        }
+    }
+
+    /// Writes the results of `QueueProtocol.FIRST`.
+    void putFirst(boolean withElement, GrowingBuffer results) {
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            ElementPlace place = first();
+            if (place == null || !withElement) {
+                results.room(1).put((byte) (place == null ? 0 : 1));
+                return;
+            }
+            if (tryPut(place, results)) {
+                return;
+            }
+        }
+        throw new Declined("other clients keep taking the first element");
+    }
+
+    private @Nullable ElementPlace first() {
+        begin();
+        for (int slots = FIRST_PAGE_SLOTS; ; slots = Math.min(PAGE_SLOTS, layout.slots())) {
+            SlotPage page = page(slots);
+            int first = page.waiting(position).nextSetBit(0);
+            if (first >= 0) {
+                return page.place(first);
+            }
+            int vacant = page.firstVacantAnywhere(position);
+            // What was taken before it may have waited when it was read: the words of a page are not all of one time.
+            if (position < vacant && vacant < page.end) {
+                position = vacant;
+            } else if (!pass(page)) {
+                return null;
+            }
+        }
+    }
+
+    /// Returns false if a client has taken the element meanwhile.
+    private boolean tryPut(ElementPlace place, GrowingBuffer results) {
+        int blockBytes = QueueSlot.lengthBytes(place.run());
+        if (blockBytes > QueueProtocol.ELEMENT_BYTES_MAX + Memory.GRANULE || !results.tryRoom(blockBytes)) {
+            throw new Declined("the block is too long for a call");
+        }
+        block.read(memory, place.segment(), place.run());
+        block.select(place.index());
+        position = place.position();
+        if (!page(1).waiting(position).get(position)) {
+            return false;
+        }
+        block.putElement(results.room(1 + Integer.BYTES + block.elementBytes()).put((byte) 1).putInt(block.elementBytes()));
+        return true;
+    }
+}
