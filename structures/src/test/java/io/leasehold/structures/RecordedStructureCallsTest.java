@@ -98,6 +98,19 @@ final class RecordedStructureCallsTest {
     }
 
     @Test
+    void batchesScansAndQueriesWithoutAHandle() {
+        client.map("recorded", RAW, RAW).open();
+        String query = "01 03 0000000000000000";
+        String get = "00" + FOR_EVER + KEY + "00000000";
+        expect(query + "ff" + NO_TIME + "0001" + get, "00" + NO_TIME + "01 00000000");
+        expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
+        expect(update("ff" + NO_TIME + "0002 02" + FOR_EVER + KEY + "00000001 0a" + get), "00" + NO_TIME + "01 00000000 02 00000001 0a");
+        expect(query + "fe" + NO_TIME + "00000000 00004000", "00" + NO_TIME + "00100000" + FOR_EVER + KEY + "00000001 0a");
+        expect(query + "fd", "00 0000000000000001");
+        expect(query + "ff" + NO_TIME + "0001 07" + FOR_EVER + KEY + "00000000", "01");
+    }
+
+    @Test
     void theAdditionsForAMap() {
         client.map("recorded", RAW, RAW).open();
         expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
@@ -118,6 +131,21 @@ final class RecordedStructureCallsTest {
         String acknowledge = "04" + segment + "00000000 4040000000000007 8040000000000008";
         expect(update(acknowledge), "00 01");
         expect(update(acknowledge), "00 00");
+    }
+
+    @Test
+    void batchesAndLooksOfAQueue() {
+        client.queue("recorded", RAW).open();
+        String query = "01 03 0000000000000000";
+        expect("01 01 02" + CODEC, "00" + SERVICE);
+        expect(update("05 0003 00000001 0a 00000001 0b 00000001 0c"), "00 0003" + PLACE + "00000003");
+        expect(query + "07", "00 01" + PLACE + "00000000");
+        expect(query + "08 01", "00 01 00000001 0a");
+        expect(query + "09", "00 00000003");
+        expect(query + "06 01", "01");
+        expect(update("06 02"), "00 01" + PLACE + "00000002 00000001 0a 00000001 0b");
+        expect(update("000001f4 06 02").replaceFirst("04", "05"), "00 02" + PLACE + "00000003 00000001 0c");
+        expect(query + "08 00", "00 00");
     }
 
     @Test

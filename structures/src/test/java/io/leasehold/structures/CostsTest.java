@@ -1,0 +1,196 @@
+package io.leasehold.structures;
+
+import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
+import com.sun.management.ThreadMXBean;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What uncontended operations cost with default options over TCP: their round trips, and the bytes that the calling thread allocates.
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class CostsTest {
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final List<Integer> KEYS = List.of(1, 2, 3);
+    /// What an operation may allocate besides the copies of its values, and an eighth of one for their frames.
+    private static final int OVERHEAD_BYTES = 8 << 10;
+    private static final int RUNS = 10;
+
+    @AutoClose
+    private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(256 << 20));
+    @AutoClose
+    private final Leasehold client = Leasehold.builder().nodes(node.address().toString())
+            .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect();
+
+    /// The rows for one length of values.
+    private final class Table implements AutoCloseable {
+        private final SoftAssertions rows = new SoftAssertions();
+        private final int valueBytes;
+        private Runnable preparation = () -> { };
+
+        Table(int valueBytes) {
+            this.valueBytes = valueBytes;
+        }
+
+        /// Sets what runs before each operation of the next rows.
+        void given(Runnable state) {
+            preparation = state;
+        }
+
+        /// It takes the cheapest of several runs, since heartbeats count too, and the first run loads classes.
+        void row(String name, int roundTrips, int copies, Executable operation) throws Throwable {
+            long trips = Long.MAX_VALUE;
+            long bytes = Long.MAX_VALUE;
+            long bytesMax = (long) copies * valueBytes + valueBytes / 8 + OVERHEAD_BYTES;
+            for (int run = 0; run < RUNS && (trips > roundTrips || bytes > bytesMax); run++) {
+                preparation.run();
+                long tripsBefore = client.session().roundTrips();
+                long bytesBefore = THREADS.getCurrentThreadAllocatedBytes();
+                operation.execute();
+                bytes = Math.min(bytes, THREADS.getCurrentThreadAllocatedBytes() - bytesBefore);
+                trips = Math.min(trips, client.session().roundTrips() - tripsBefore);
+            }
+            rows.assertThat(trips).as("round trips of %s", name).isEqualTo(roundTrips);
+            rows.assertThat(bytes).as("bytes of %s", name).isLessThanOrEqualTo(bytesMax);
+        }
+
+        @Override
+        public void close() {
+            rows.assertAll();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 1 << 20, 8 << 20})
+    void anEntryOfAMap(int bytes) throws Throwable {
+        byte[] value = new byte[bytes];
+        try (var map = client.map("map", Codec.INT, Codec.BYTES).open(); Table table = new Table(bytes)) {
+            table.given(() -> map.set(1, value));
+            table.row("get", 1, 2, () -> map.get(1));
+            table.row("containsKey", 1, 0, () -> map.containsKey(1));
+            table.row("set", 1, 1, () -> map.set(1, value));
+            table.row("set with a life", 1, 1, () -> map.set(1, value, HOUR));
+            table.row("put", 1, 3, () -> map.put(1, value));
+            table.row("putIfAbsent", 1, 3, () -> map.putIfAbsent(1, value));
+            table.row("replace", 1, 3, () -> map.replace(1, value));
+            table.row("replace if equal", 1, 4, () -> map.replace(1, value, value));
+            table.row("remove", 1, 2, () -> map.remove(1));
+            table.row("remove if equal", 1, 3, () -> map.remove(1, value));
+            table.row("delete", 1, 0, () -> map.delete(1));
+            table.row("size", 1, 0, map::size);
+            table.row("isEmpty", 1, 0, map::isEmpty);
+            table.row("scan", 1, 3, () -> Iterators.size(map.entrySet().iterator()));
+            table.row("computeIfAbsent of a present key", 1, 3, () -> map.computeIfAbsent(1, _ -> value));
+            table.row("merge, which runs a function", 2, 7, () -> map.merge(1, value, (_, _) -> value));
+        }
+        client.destroyMap("map");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10})
+    void aBatchOfAMap(int bytes) throws Throwable {
+        Map<Integer, byte[]> entries = Maps.toMap(KEYS, _ -> new byte[bytes]);
+        try (var map = client.map("map", Codec.INT, Codec.BYTES).open(); Table table = new Table(KEYS.size() * bytes)) {
+            table.given(() -> map.putAll(entries));
+            table.row("putAll", 1, 1, () -> map.putAll(entries));
+            table.row("getAll", 1, 2, () -> map.getAll(KEYS));
+            table.row("removeAll", 1, 0, () -> map.removeAll(KEYS));
+            table.row("computeAll, which runs a function", 2, 7, () -> map.computeAll(KEYS, (key, _) -> entries.get(key)));
+        }
+        client.destroyMap("map");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 500 << 10})
+    void aCache(int bytes) throws Throwable {
+        byte[] value = new byte[bytes];
+        try (var cache = client.cache("cache", Codec.INT, Codec.BYTES).open(); Table table = new Table(bytes)) {
+            table.given(() -> cache.set(1, value));
+            table.row("get", 1, 2, () -> cache.get(1));
+            table.row("get with a loader", 1, 2, () -> cache.get(1, _ -> value));
+            table.row("set", 1, 1, () -> cache.set(1, value));
+            table.row("set with a life", 1, 1, () -> cache.set(1, value, HOUR));
+            table.row("insert of a present key", 1, 3, () -> cache.insert(1, value, HOUR));
+            table.row("expire", 1, 0, () -> cache.expire(1, HOUR));
+            table.row("replaceKeepingExpiry", 1, 4, () -> cache.replaceKeepingExpiry(1, value, value));
+            table.row("delete", 1, 0, () -> cache.delete(1));
+            table.row("size", 1, 0, cache::size);
+            table.row("stats", 1, 0, cache::stats);
+        }
+        client.destroyCache("cache");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 1 << 20})
+    void aQueue(int bytes) throws Throwable {
+        byte[] value = new byte[bytes];
+        try (var queue = client.queue("queue", Codec.BYTES).open(); Table table = new Table(bytes)) {
+            table.given(() -> queue.add(value));
+            table.row("poll", 1, 2, queue::poll);
+            table.row("take", 1, 2, queue::take);
+            table.row("drainTo", 1, 2, () -> queue.drainTo(new ArrayList<>()));
+            table.row("offer", 1, 1, () -> queue.offer(value));
+            table.row("put", 1, 1, () -> queue.put(value));
+            table.row("addAll", 1, 1, () -> queue.addAll(List.of(value)));
+            table.row("isEmpty", 1, 0, queue::isEmpty);
+            table.row("peek", 1, 2, queue::peek);
+            table.row("size", 1, 0, queue::size);
+        }
+        client.destroyQueue("queue");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 500 << 10})
+    void aWorkQueue(int bytes) throws Throwable {
+        byte[] value = new byte[bytes];
+        try (var jobs = client.workQueue("jobs", Codec.BYTES).open(); Table table = new Table(bytes)) {
+            AtomicReference<Job<byte[]>> job = new AtomicReference<>();
+            table.given(() -> jobs.add(value));
+            table.row("add", 1, 4, () -> jobs.add(value));
+            table.row("addAll", 1, 4, () -> jobs.addAll(List.of(value)));
+            table.row("counts", 1, 0, jobs::counts);
+            table.row("receive", 1, 2, () -> job.set(jobs.receive(HOUR)));
+            table.row("receive and renew", 2, 2, () -> jobs.receive(HOUR).renew());
+            table.row("receive and release", 2, 2, () -> jobs.receive(HOUR).release());
+            table.row("receive and acknowledge", 2, 2, () -> jobs.receive(HOUR).acknowledge());
+        }
+        client.destroyWorkQueue("jobs");
+    }
+
+    @Test
+    void aCounterAndALock() throws Throwable {
+        RemoteLock lock = client.lock("lock");
+        try (var counter = client.counter("counter").open(); Table table = new Table(1)) {
+            table.given(() -> counter.set(0));
+            table.row("get", 1, 0, counter::get);
+            table.row("set, a READ and a CAS", 2, 0, () -> counter.set(1));
+            table.row("getAndSet", 2, 0, () -> counter.getAndSet(1));
+            table.row("addAndGet", 1, 0, () -> counter.addAndGet(2));
+            table.row("compareAndSet", 1, 0, () -> counter.compareAndSet(0, 1));
+        }
+        try (Table table = new Table(OVERHEAD_BYTES)) {
+            table.row("lock and unlock, with leases on two cells", 7, 1, () -> {
+                lock.lock();
+                lock.unlock();
+            });
+        }
+    }
+}
