@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -82,9 +83,14 @@ final class StatusPageTest {
             assertThat(browse(sick, 500, 1900)).contains("This node is not healthy: a sync");
 
             // A rule whose metric does not exist would never fire. Only a node with TLS has the certificate's.
-            String metrics = get(first, "/metrics") + get(second, "/metrics");
+            // Only its leader counts the jobs of a queue, and the lead may be on its way to the second node.
+            AtomicReference<String> metrics = new AtomicReference<>("");
+            Await.until(LONG, "a leader has counted", () -> {
+                metrics.set(get(first, "/metrics") + get(second, "/metrics"));
+                return metrics.get().contains("\nleasehold_work_queue_jobs{");
+            });
             assertThat(Pattern.compile("leasehold_(?!node_certificate)\\w+").matcher(Files.readString(ALERTS)).results())
-                    .isNotEmpty().allSatisfy(name -> assertThat(metrics).contains("\n" + name.group() + "{"));
+                    .isNotEmpty().allSatisfy(name -> assertThat(metrics.get()).contains("\n" + name.group() + "{"));
             assertThat(get(sick, "/metrics")).contains("leasehold_node_healthy{node=\"2\"} 0");
         }
     }
