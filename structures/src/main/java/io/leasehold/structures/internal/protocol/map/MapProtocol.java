@@ -43,7 +43,6 @@ public final class MapProtocol {
     public static final int LOCATION_BYTES = 2 * Long.BYTES + Integer.BYTES;
     /// Without the previous value itself.
     public static final int RESULT_BYTES = 1 + LOCATION_BYTES + Integer.BYTES;
-    public static final int BATCH_RESULT_BYTES = 1 + Integer.BYTES;
     public static final int OPERATION_BYTES = 1 + Long.BYTES + 2 * Integer.BYTES;
 
     private MapProtocol() {
