@@ -114,12 +114,12 @@ public final class MapBatch<K, V> {
         return keys.size();
     }
 
-    /// Carries all of them out, 64 at a time, or up to 1,024 where they are [calls][AccessPath].
+    /// Carries all of them out, 64 at a time. A batch that only reads may take more together.
     ///
-    /// @throws LeaseException the first failure, one that leaves an operation in doubt before all others. The rest of its group are carried
+    /// @throws LeaseException the first failure, one that leaves an operation in doubt before all others. The rest of the 64 are carried
     ///         out as far as they can be, those behind them are not begun.
     public void execute() {
-        execute("batch");
+        execute("batch", !Change.anyWrites(changes, 0, keys.size()) && isWorthALoad());
     }
 
     /// As [#execute()], but faster for many insertions, as [RemoteHashMap#putAll] is. A failure may leave any of the operations undone.
@@ -129,7 +129,11 @@ public final class MapBatch<K, V> {
 
     /// @param name for messages
     void execute(String name) {
-        execute(name, keys.size() > MapDriver.BATCH_KEYS && store.get().loadsAll());
+        execute(name, isWorthALoad());
+    }
+
+    private boolean isWorthALoad() {
+        return keys.size() > MapDriver.BATCH_KEYS && store.get().loadsAll();
     }
 
     /// As [#execute()], but no operation waits for a split while others can go on. After a failure any of them may be left undone.

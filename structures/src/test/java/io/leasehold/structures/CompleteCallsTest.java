@@ -170,6 +170,19 @@ final class CompleteCallsTest implements RunSeed.Reported {
         assertThat(maps.getFirst()).isEqualTo(Map.of("a", 600, "b", 300));
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"CALLS", "ONE_SIDED"})
+    void aBatchBeginsNoWriteBehindThe64OfAFailure(AccessPath path) {
+        var map = map(Link.TCP, path, Codec.<Integer>of("picky", (value, out) -> out.putInt(value), in -> 1 / in.getInt()));
+        map.set("undecodable", 0);
+        MapBatch<String, Integer> batch = map.batch();
+        batch.get("undecodable");
+        IntStream.rangeClosed(1, 64).forEach(number -> batch.set("key" + number, 1));
+        assertThatThrownBy(batch::execute).isInstanceOf(ArithmeticException.class);
+        assertThat(map.containsKey("key63")).isTrue();
+        assertThat(map.containsKey("key64")).isFalse();
+    }
+
     @Test
     void aFullNodeRefusesALongValue_andKeepsTheOldOne() {
         var map = map(Link.SHARED_MEMORY, AccessPath.AUTOMATIC, Codec.BYTES);
