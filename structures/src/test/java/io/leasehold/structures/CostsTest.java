@@ -189,7 +189,11 @@ final class CostsTest {
         try (Table table = new Table(OVERHEAD_BYTES)) {
             table.row("lock and unlock, with leases on two cells", 7, 1, () -> {
                 lock.lock();
-                lock.unlock();
+                try {
+                    long _ = lock.token();
+                } finally {
+                    lock.unlock();
+                }
             });
         }
     }

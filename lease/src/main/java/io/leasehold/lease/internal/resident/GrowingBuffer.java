@@ -60,6 +60,7 @@ public final class GrowingBuffer {
     }
 
     /// Gives the buffer away, and goes on with a copy of its first bytes.
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     public ByteBuffer detach(int keptBytes) {
         ByteBuffer whole = bytes;
         bytes = spare != null && spare.capacity() >= keptBytes ? spare.clear().order(ByteOrder.BIG_ENDIAN)

@@ -41,7 +41,7 @@ public final class BulkChange {
     /// The one of two failures that the caller has to know: that something is in doubt before all else. They may be the same: one
     /// broken connection leaves all that were on the way in doubt.
     public static RuntimeException joined(@Nullable RuntimeException first, RuntimeException other) {
-        if (first == null || first == other) {
+        if (first == null || first.equals(other)) {
             return other;
         }
         boolean isOther = other instanceof OutcomeUnknownException && !(first instanceof OutcomeUnknownException);

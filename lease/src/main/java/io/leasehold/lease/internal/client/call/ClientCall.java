@@ -40,6 +40,7 @@ abstract class ClientCall extends Outbox.Transfer {
     private volatile Phase phase = Phase.QUEUED;
 
     /// @param payload lies in its array up to its limit, as a result does
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     ClientCall(String provider, long allocation, boolean isUpdate, ByteBuffer payload, SessionState state) {
         this.provider = provider;
         this.allocation = allocation;

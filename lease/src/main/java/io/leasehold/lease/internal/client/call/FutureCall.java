@@ -44,6 +44,7 @@ final class FutureCall extends ClientCall {
 
     /// The caller's dependent actions must run neither on the leader's thread nor on the timer's.
     @Override
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     void complete(@Nullable ByteBuffer result, @Nullable RuntimeException failure) {
         callbacks.add(() -> {
             boolean _ = result != null ? future.complete(result.array()) : future.completeExceptionally(failure);

@@ -31,7 +31,7 @@ final class EnginePermit implements EngineHeapLock.Guest {
     /// How many reviews it still outlives if its client is idle.
     private final AtomicInteger reviewsLeft = new AtomicInteger(1);
     private volatile @Nullable Runnable onChange;
-    private final Runnable waker = () -> Objects.requireNonNull(onChange).run();
+    private final Runnable waker = this::wake;
 
     EnginePermit(NodeSession session, NodeHeap heap, EngineHeapLock residence, ResidentMemory memory, Resident.Client client,
             EngineAuthoriser authoriser) {
@@ -75,6 +75,10 @@ final class EnginePermit implements EngineHeapLock.Guest {
             authoriser.endSoonIfIdle(this);
         }
         return true;
+    }
+
+    private void wake() {
+        Objects.requireNonNull(onChange).run();
     }
 
     private void outlive(int reviews) {

@@ -32,6 +32,7 @@ final class HeldRequests {
     }
 
     /// Keeps the frames from `start` to `end`, unless they are too many.
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     boolean tryAdd(ByteBuffer frames, int start, int end, long nowNanos) {
         return all.size() < COUNT_MAX && end - start <= REQUEST_BYTES_MAX
                 && all.add(new Held(ByteBuffer.wrap(Arrays.copyOfRange(frames.array(), start, end)), nowNanos));

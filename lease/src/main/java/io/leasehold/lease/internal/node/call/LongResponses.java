@@ -40,6 +40,7 @@ final class LongResponses {
     }
 
     /// Takes over the response that the engine has just written, unless that is short.
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     boolean tryTake(WholeCall call) {
         int lengthBytes = out.bytes().position() - call.payloadStart();
         if (lengthBytes <= CallCodec.DATA_BYTES_MAX) {

@@ -59,7 +59,7 @@ final class ServedStream implements ServedConnection {
     private final HeldRequests held = new HeldRequests();
     private final HeldRequests.Review heldReview = this::tryServeHeld;
     /// Any thread may run it.
-    private final Runnable onChange = () -> execute(this::noteHeldDue);
+    private final Runnable onChange = this::reviewHeldSoon;
     private boolean isHeldDue;
     private boolean hasFrame;
     private int unansweredBytes;
@@ -114,6 +114,10 @@ final class ServedStream implements ServedConnection {
 
     boolean holdsRequests() {
         return !held.isEmpty();
+    }
+
+    private void reviewHeldSoon() {
+        execute(this::noteHeldDue);
     }
 
     /// Has the next turn look at the requests that wait.

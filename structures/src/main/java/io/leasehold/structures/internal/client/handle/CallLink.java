@@ -152,6 +152,7 @@ public final class CallLink {
     }
 
     /// Takes back a request that has its results, or results of which nothing is kept.
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     public void recycle(ByteBuffer message) {
         Objects.requireNonNull(route).caller.spare().give(message.array());
     }

@@ -170,6 +170,7 @@ public final class BlockBuffer {
     /// Copies the value of a block of which only the intact key has been read, and returns whether the copy is intact.
     ///
     /// @param into has an array without an offset
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     public boolean readValue(ResidentMemory memory, long block, ByteBuffer into) {
         int start = into.position();
         int valueAt = HEADER_BYTES + keyBytes;

@@ -318,6 +318,7 @@ public final class MapService implements Service {
 
     /// Writes the result that the operation has if it gets through now, in place of that of an earlier attempt, and returns what it has to
     /// do for that. A long value is read only now, and its damage must show before anything has changed.
+    @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     private Action report(@Nullable BlockBuffer entry) {
         results.bytes().position(resultAt);
         if (entry == null || !kind.readsValue()) {
