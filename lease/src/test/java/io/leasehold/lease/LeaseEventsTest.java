@@ -110,7 +110,9 @@ final class LeaseEventsTest {
     @Tag("optimised")
     void tellingAllocatesNothingWhileNobodyRecords() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        // The first calls load classes, which allocates.
         LeaseEvents.extended(0, 0, 0);
+        LeaseEvents.refused(0, ControlMessage.Reason.CONFLICT, "");
         long thread = Thread.currentThread().threadId();
         long before = threads.getThreadAllocatedBytes(thread);
         for (int i = 0; i < 10_000; i++) {
