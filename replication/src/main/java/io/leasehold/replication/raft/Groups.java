@@ -201,7 +201,7 @@ public final class Groups implements AutoCloseable {
         };
     }
 
-    private @Nullable RunningReplica listening(int group) {
+    @Nullable RunningReplica listening(int group) {
         return muted.contains(group) ? null : running.get(group);
     }
 

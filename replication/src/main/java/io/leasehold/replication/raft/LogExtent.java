@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.statemachine.SnapshotInfo;
 
 /// Says how far a replica has got.
 ///
@@ -19,7 +18,7 @@ public record LogExtent(int group, long term, TermIndex last, TermIndex applied)
         try {
             TermIndex applied = Objects.requireNonNullElse(one.replica().getLastAppliedTermIndex(), TermIndex.INITIAL_VALUE);
             TermIndex last = Objects.requireNonNullElse(one.division().getRaftLog().getLastEntryTermIndex(), applied);
-            TermIndex snapshot = Optional.ofNullable(one.replica().getLatestSnapshot()).map(SnapshotInfo::getTermIndex).orElse(applied);
+            TermIndex snapshot = one.replica().snapshots().position().orElse(applied);
             return Optional.of(new LogExtent(one.group(), one.division().getInfo().getCurrentTerm(),
                     Collections.max(List.of(applied, last, snapshot)), applied));
         } catch (IllegalStateException _) {

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +58,8 @@ final class Snapshots implements StateMachineStorage {
     /// Completes when the snapshot that came last has been loaded.
     private volatile CompletableFuture<Void> loaded = CompletableFuture.completedFuture(null);
     private volatile boolean hasPieces;
+    /// The position of the snapshot whose piece came last.
+    private volatile TermIndex received = TermIndex.INITIAL_VALUE;
     private volatile @Nullable Thread writer;
     private volatile boolean isClosed;
 
@@ -70,6 +73,11 @@ final class Snapshots implements StateMachineStorage {
     @Override
     public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
         return latest;
+    }
+
+    /// The position of the latest, or of the one that is being put in place. Ratis deletes the log before that one begins to load.
+    Optional<TermIndex> position() {
+        return isInstalling() ? Optional.of(received) : Optional.ofNullable(latest).map(SingleFileSnapshotInfo::getTermIndex);
     }
 
     /// Loads the latest snapshot, and returns its position; `null` if there is none.
@@ -102,6 +110,7 @@ final class Snapshots implements StateMachineStorage {
             discardPieces();
         }
         hasPieces = true;
+        received = TermIndex.valueOf(piece.getTermIndex());
         InstallSnapshotReplyProto reply;
         try {
             reply = ratis.get();
@@ -115,7 +124,7 @@ final class Snapshots implements StateMachineStorage {
         if (piece.getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
             promises.orStop(() -> {
                 DataDirectory.sync(directory);
-                promises.afterInstall(TermIndex.valueOf(piece.getTermIndex()));
+                promises.afterInstall(received);
             });
             discardPieces();
         }

@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
@@ -354,6 +355,24 @@ final class RaftRpcHandlerTest {
                         .setTermIndex(TermIndex.valueOf(1, 9).toProto()).setDone(isLast)
                         .addFileChunks(FileChunkProto.newBuilder().setFilename("sm/snapshot.1_9").setDone(isLast)
                                 .setData(ByteString.copyFromUtf8("rotten")).setFileDigest(ByteString.copyFrom(new byte[16]))));
+    }
+
+    /// Otherwise a witness would take the member for one that was put back in time.
+    @Test
+    void aSnapshotCountsFromWhenTheLogHasMadeWayForIt() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "entry"));
+        assertThat(groups.extents()).singleElement().satisfies(log -> assertThat(log.last().getIndex()).isZero());
+        RunningReplica running = groups.listening(GROUP);
+        sendPiece("a", false);
+
+        // Ratis does this, deletes the log, and has another thread load the snapshot.
+        running.replica().pause();
+        try {
+            assertThat(groups.extents()).singleElement().satisfies(log -> assertThat(log.last().getIndex()).isEqualTo(9));
+        } finally {
+            running.replica().reinitialize();
+        }
     }
 
     @Test
