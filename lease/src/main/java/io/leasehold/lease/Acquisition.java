@@ -4,6 +4,9 @@ import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.names.LockCells;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.protocol.AccessBits;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
@@ -14,21 +17,27 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
+import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Leases that a session asks a node for with one message: as many as have the same times, and at an older node the same rights and mode.
 final class Acquisition {
@@ -162,6 +171,29 @@ final class Acquisition {
     /// Allocates the length of `request` and leases it, whatever its address is.
     static Lease allocate(SessionCore core, String hint, LeaseRequest request) {
         return one(core, "allocate", request, new AllocateLeased(hint, acquire(core, request, false)));
+    }
+
+    /// See [Session#takeFreeLock].
+    static Optional<LockCells.Taken> takeFreeLock(SessionCore core, String name, @Nullable NamedMemory known, Duration term, Duration life,
+            long clientMicros) {
+        TargetIdentity identity = known == null ? null : TargetIdentity.of(known);
+        if (!core.offers(Feature.LOCKS) || (identity != null && identity.epoch() != core.epoch())) {
+            return Optional.empty();
+        }
+        core.state().requireOpen(OPERATION);
+        LeaseRequest request = LeaseRequest.write(core.address(0), LockCells.CELL_BYTES, term).withMaxLife(life).autoExtended();
+        Acquire terms = acquire(core, request, false);
+        LeaseLock message = new LeaseLock(identity == null ? name : identity.name(), identity == null ? 0 : identity.id(), clientMicros,
+                terms.unitNanos(), terms.units(), terms.maxLifeNanos());
+        ControlCall call = ControlCall.within(core.requestTimeoutNanos(), OPERATION, message, null);
+        core.control().start(List.of(call));
+        if (core.control().answer(call) instanceof Failed failed && failed.reason() == Reason.CONFLICT) {
+            return Optional.empty();
+        }
+        LockLeased reply = core.expect(call, LockLeased.class);
+        NamedMemory memory = known != null ? known : new TargetIdentity(AccessPolicy.Kind.NAMED, name, core.epoch(), reply.allocation(),
+                new Extent(core.address(reply.granted().offset()), ReservedNames.LOCK_BYTES)).handle(name, false);
+        return Optional.of(new LockCells.Taken(memory, granted(core, reply.granted(), request), reply.token(), reply.hasPeers()));
     }
 
     /// Asks for `request` as an upgrade of `base`.

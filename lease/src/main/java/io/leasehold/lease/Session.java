@@ -14,6 +14,7 @@ import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -240,6 +241,19 @@ public final class Session implements AutoCloseable {
     @InternalApi
     public boolean claim(AccessPolicy.Kind kind, String name, boolean isForCluster) {
         return new NodeNames(nodes.only("claim")).claim(kind, name, isForCluster);
+    }
+
+    /// Has the session's one node take a lock, unless a client holds or awaits that, or the node is of an earlier release.
+    ///
+    /// @param known the lock, if the caller has opened it; otherwise the node creates a missing one
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public Optional<LockCells.Taken> takeFreeLock(String name, @Nullable NamedMemory known, Duration term, Duration life,
+            long clientMicros) {
+        try (Hold hold = nodes.only("take a lock").resumable().hold()) {
+            return Acquisition.takeFreeLock(hold.core(), name, known, term, life, clientMicros);
+        }
     }
 
     /// The other clients of the session's one node.

@@ -199,10 +199,12 @@ public final class RemoteLock implements Lock, RemoteStructure {
     }
 
     /// This asks after the acquisition, so that whoever tells the node of a cluster later hears of the hold.
-    private boolean keepIfAlone(Hold begun, BooleanSupplier isCancelled) {
+    private boolean keepIfAlone(LeasedLockHold begun, BooleanSupplier isCancelled) {
         boolean isAlone = false;
         try {
-            isAlone = persistently(isCancelled, () -> Optional.of(!opener.session().hasPeers())).orElse(false);
+            Session own = opener.session();
+            isAlone = persistently(isCancelled, () -> Optional.of(!(begun.hasFoundNodeAlone() ? own.hadPeers() : own.hasPeers())))
+                    .orElse(false);
             return isAlone;
         } finally {
             if (!isAlone) {

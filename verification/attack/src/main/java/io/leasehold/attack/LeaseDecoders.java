@@ -48,6 +48,7 @@ public final class LeaseDecoders {
                                 List.of(new ControlMessage.Wish(64, 64, 2, LeaseMode.EXCLUSIVE))),
                         new ControlMessage.AllocatePooled("pages", 64), new ControlMessage.Upgrade(1, 7, LeaseMode.EXCLUSIVE, 1000, 0),
                         new ControlMessage.AllocateLeased("", new ControlMessage.Acquire(0, 64, 7, LeaseMode.SHARED, 1, 1, 1, 0, false)),
+                        new ControlMessage.LeaseLock("lock/a", 1, 2, 1000, 3, 4),
                         new ControlMessage.Seal(1, 2, true), new ControlMessage.Forward(1, 2, 3, 8, 5, 6),
                         new ControlMessage.RosterPage(3, List.of(new Listing(1, 2, true, "10.0.0.1:7471"), new Listing(2, 3, false, ""))),
                         new ControlMessage.ListClients(5),

@@ -52,8 +52,10 @@ enum Fault {
     A_SEGMENT_IS_RETIRED_TWICE(Scenario.QUEUE, "structures.internal.client.queue.Segments", "recycleFirst", "advance", SKIPPED_AS_TRUE),
 
     // ---- RemoteLock
-    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.client.lock.LeasedLockHold", "attempt", "compareAndSwap", SKIPPED),
-    A_FREED_LOCK_FORGETS_ITS_TOKEN(Scenario.LOCK, "lease.internal.node.UnusedLocks", "opened", "setFirstWord", SKIPPED),
+    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.client.lock.LeasedLockHold", "contend", "compareAndSwap", SKIPPED),
+    THE_NODE_STORES_NO_TOKEN(Scenario.LOCK, "lease.internal.node.LockDesk", "raiseToken", "setWord", SKIPPED),
+    THE_NODE_TAKES_A_HELD_LOCK(Scenario.LOCK, "lease.internal.node.LockDesk", "openFree", "isLeased", SKIPPED),
+    A_FREED_LOCK_FORGETS_ITS_TOKEN(Scenario.LOCK, "lease.internal.node.UnusedLocks", "opened", "setWord", SKIPPED),
     A_LOST_LOCK_IS_NOT_REPORTED(Scenario.LOCK, "structures.internal.client.lock.LeasedLockHold", "signalLoss", "give", SKIPPED),
     TWO_CLIENTS_HOLD_A_LOCK(Scenario.LOCK, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),
 

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node;
 
+
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;
@@ -34,6 +35,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -217,7 +219,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
 
     // ---- named memory
 
-    Reply identify(NodeSession session, OpenNamed request) throws RefusedException {
+    Identified identify(NodeSession session, OpenNamed request) throws RefusedException {
         Named opened = openNamed(session, request);
         onIdentify.accept(named.get(request.name()), opened.created());
         ownNames.opened(session, named.get(request.name()));
@@ -509,6 +511,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
             case AllocateLeased leased -> leased.hint().isEmpty() ? leased.acquire().lengthBytes() : 0;
             case OpenNamed open -> open.create() && !named.containsKey(open.name()) ? open.bytes() : 0;
             case Identify(OpenNamed open) -> bytesWanted(open);
+            case LeaseLock lock -> bytesWanted(lock.open());
             case OpenHeap open -> open.create() && !heapsByName.containsKey(open.name()) ? open.rootBytes() : 0;
             case AllocateExtent extent -> heaps.containsKey(extent.heap()) ? extent.minBytes() : 0;
             default -> 0;

@@ -37,6 +37,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
@@ -87,6 +88,7 @@ final class RequestDesk {
     private final NodeOptions options;
     private final SessionTable sessions;
     private final LeaseDesk leases;
+    private final LockDesk locks;
     private final LeaseMessage asked = new LeaseMessage();
     private final Consumer<Runnable> controlThread;
     private final MemoryDesk memory;
@@ -109,6 +111,7 @@ final class RequestDesk {
         this.options = options;
         this.sessions = sessions;
         this.leases = leases;
+        locks = new LockDesk(memory, leases, wallClock);
         this.memory = memory;
         clock = options.clock();
     }
@@ -205,6 +208,8 @@ final class RequestDesk {
         if (request instanceof AllocateLeased leased) {
             asked.set(requestId, leased.acquire());
             leases.allocateLeased(session, asked, leased.hint(), memory.sessionAllocations(), controlThread, clock.getAsLong());
+        } else if (request instanceof LeaseLock lock) {
+            locks.serve(session, requestId, lock, clock.getAsLong());
         } else {
             session.answer(requestId, answer(session, request));
         }
@@ -288,7 +293,7 @@ final class RequestDesk {
                 case Unprotect _ -> unprotect(session);
                 case Report _ -> new Reported(reports.report());
                 case Hello _, Beat _, Activate _, Acquire _, AcquireAll _, AcquireIn _, Relinquish _, Goodbye _, PollNotices _,
-                        AllocateAs _, RetireAs _, AllocateLeased _, Upgrade _, Exchange _ ->
+                        AllocateAs _, RetireAs _, AllocateLeased _, Upgrade _, Exchange _, LeaseLock _ ->
                     throw new IllegalArgumentException(request + " is not served here");
             };
         } catch (RefusedException e) {

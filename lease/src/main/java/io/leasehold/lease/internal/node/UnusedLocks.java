@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node;
 
+
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.time.TimerQueue;
@@ -35,7 +36,7 @@ final class UnusedLocks {
     void opened(Allocation space, boolean isNew) {
         if (ReservedNames.isLock(space.target().name(), space.lengthBytes())) {
             if (isNew) {
-                desk.memory().setFirstWord(space, greatestToken);
+                desk.memory().setWord(space, 0, greatestToken);
             }
             lookLater(space, PAUSE_MIN_NANOS);
         }

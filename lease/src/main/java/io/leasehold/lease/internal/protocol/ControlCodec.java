@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.protocol;
 
+
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
@@ -47,8 +48,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
@@ -138,7 +141,7 @@ import java.util.UUID;
 /// | 23 | DestroyHeapById | 151 | SideKey |
 /// | 24 | PollNotices | 152 | PeerPage |
 /// | 25 | AddWriter | 153 | NameOwner |
-/// | 26 | RemoveWriter | | |
+/// | 26 | RemoveWriter | 154 | LockLeased |
 /// | 27 | AllocateAs | | |
 /// | 28 | RetireAs | | |
 /// | 29 | CountUnregistered | | |
@@ -167,6 +170,7 @@ import java.util.UUID;
 /// | 52 | ReadPeers | | |
 /// | 53 | Introduce | | |
 /// | 54 | ClaimName | | |
+/// | 55 | LeaseLock | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -311,6 +315,7 @@ public final class ControlCodec {
             case ReadPeers _ -> Opcode.READ_PEERS;
             case Introduce _ -> Opcode.INTRODUCE;
             case ClaimName _ -> Opcode.CLAIM_NAME;
+            case LeaseLock _ -> Opcode.LEASE_LOCK;
             case Seal _ -> Opcode.SEAL;
             case Unseal _ -> Opcode.UNSEAL;
             case Forward _ -> Opcode.FORWARD;
@@ -343,6 +348,7 @@ public final class ControlCodec {
             case HeapUse _ -> Opcode.HEAP_USE;
             case PeerPage _ -> Opcode.PEER_PAGE;
             case NameOwner _ -> Opcode.NAME_OWNER;
+            case LockLeased _ -> Opcode.LOCK_LEASED;
             case SideKey _ -> Opcode.SIDE_KEY;
         };
     }
@@ -400,6 +406,8 @@ public final class ControlCodec {
             case ReadPeers(int from) -> writer.u32(from);
             case Introduce(List<Listing> listings) -> RosterCodec.write(listings, writer);
             case ClaimName claim -> writer.bool(claim.kind() == Kind.HEAP).text(claim.name(), NAME_BYTES_MAX).bool(claim.isForCluster());
+            case LeaseLock lock -> writer.text(lock.name(), NAME_BYTES_MAX).u64(lock.allocation()).u64(lock.clientMicros())
+                    .u64(lock.unitNanos()).u32(lock.units()).u64(lock.maxLifeNanos());
             case Seal(long heap, long seal, boolean isNew) -> writer.u64(heap).u64(seal).bool(isNew);
             case Unseal(long heap, long seal) -> writer.u64(heap).u64(seal);
             case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
@@ -496,6 +504,7 @@ public final class ControlCodec {
             case PeerPage page -> RosterCodec.write(page.listings(),
                     writer.bool(page.hasPeers()).u32(page.graceMillis()).bool(page.hasOwnNames()).bool(page.hasOwnLocks()));
             case NameOwner(boolean isNode) -> writer.bool(isNode);
+            case LockLeased lock -> writeGranted(lock.granted(), writer.u64(lock.allocation()).u64(lock.token()).bool(lock.hasPeers()));
             case HeapUse use -> HeapReportCodec.write(use.report(), writer);
             case Count(int count) -> writer.u32(count);
             case Names(List<NameEntry> entries, long next) -> {
@@ -575,6 +584,7 @@ public final class ControlCodec {
             case Opcode.READ_PEERS -> new ReadPeers(in.u32());
             case Opcode.INTRODUCE -> new Introduce(RosterCodec.read(in));
             case Opcode.CLAIM_NAME -> new ClaimName(in.bool() ? Kind.HEAP : Kind.NAMED, in.text(NAME_BYTES_MAX), in.bool());
+            case Opcode.LEASE_LOCK -> new LeaseLock(in.text(NAME_BYTES_MAX), in.u64(), in.u64(), in.u64(), in.u32(), in.u64());
             case Opcode.READ_HEAP_USE -> new ReadHeapUse(in.u32());
             case Opcode.OPEN_SIDE -> new OpenSide(in.u32(), in.u64());
             case Opcode.DROP_SIDE -> new DropSide(in.u32());
@@ -646,6 +656,7 @@ public final class ControlCodec {
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
             case Opcode.PEER_PAGE -> new PeerPage(in.bool(), in.u32(), in.bool(), in.bool(), RosterCodec.read(in));
             case Opcode.NAME_OWNER -> new NameOwner(in.bool());
+            case Opcode.LOCK_LEASED -> new LockLeased(in.u64(), in.u64(), in.bool(), readGranted(in));
             case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
             default -> throw new MalformedMessageException("unknown opcode " + opcode);
@@ -708,6 +719,7 @@ public final class ControlCodec {
         static final int READ_PEERS = 52;
         static final int INTRODUCE = 53;
         static final int CLAIM_NAME = 54;
+        static final int LEASE_LOCK = 55;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -735,6 +747,7 @@ public final class ControlCodec {
         static final int SIDE_KEY = 151;
         static final int PEER_PAGE = 152;
         static final int NAME_OWNER = 153;
+        static final int LOCK_LEASED = 154;
 
         private Opcode() {
         }

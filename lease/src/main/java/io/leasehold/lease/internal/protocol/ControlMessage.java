@@ -9,6 +9,7 @@ import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.ReservedNames;
 import java.util.List;
 import java.util.UUID;
 
@@ -401,6 +402,21 @@ public sealed interface ControlMessage {
 
     /// Response to [ClaimName].
     record NameOwner(boolean isNode) implements Reply {
+    }
+
+    /// Takes a lock that no client holds or awaits: the node raises its token, and grants an exclusive lease on its first cell. It never
+    /// waits, and refuses any other lock as a conflict.
+    ///
+    /// @param allocation the id that the lock must have; 0 has the node create a missing one
+    /// @param clientMicros the time of the client's wall clock
+    record LeaseLock(String name, long allocation, long clientMicros, long unitNanos, int units, long maxLifeNanos) implements Request {
+        public OpenNamed open() {
+            return new OpenNamed(name, ReservedNames.LOCK_BYTES, allocation == 0);
+        }
+    }
+
+    /// Response to [LeaseLock].
+    record LockLeased(long allocation, long token, boolean hasPeers, Granted granted) implements Reply {
     }
 
     /// Makes a heap read-only for all sessions, for a short time.

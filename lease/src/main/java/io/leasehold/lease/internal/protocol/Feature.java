@@ -46,7 +46,9 @@ public enum Feature {
     /// The node keeps a provisional roster, and says whether a name is its own.
     INTRODUCTIONS(18),
     /// The resident engine takes long entries, long batches, scans, queries without a handle, and calls that wait.
-    COMPLETE_CALLS(19);
+    COMPLETE_CALLS(19),
+    /// The node takes a free lock for a client.
+    LOCKS(20);
 
     private final int bit;
 

@@ -350,4 +350,16 @@ final class RecordedControlProtocolTest {
         assertRecorded(new ControlMessage.NameOwner(true), "044c990011000000080706050403020101");
         assertThat(Feature.decode(new byte[] {0, 0, 4})).containsExactly(Feature.INTRODUCTIONS);
     }
+
+    @Test
+    void theMessagesOfLocks() throws MalformedMessageException {
+        String one = "0100000000000000";
+        String two = "0200000000000000";
+        assertRecorded(new ControlMessage.LeaseLock("a", 1, 2, 1, 3, 2),
+                "044c3700370000000807060504030201" + "010061" + one + two + one + "03000000" + two);
+        assertRecorded(new ControlMessage.LockLeased(1, 2, true, new ControlMessage.Granted(1, 2, 1, 3, 3, 3, 3, 2, 1, 3, 2, 1)),
+                "044c9a006d0000000807060504030201" + one + two + "01" + one + two + one + "03000000".repeat(4) + two + one
+                        + "03000000" + two + one);
+        assertThat(Feature.decode(new byte[] {0, 0, 16})).containsExactly(Feature.LOCKS);
+    }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal.shared;
 
+
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.NavigableSet;
@@ -91,7 +92,8 @@ public final class Timer {
             entries.remove(entry);
         } else if (isRunning.compareAndSet(false, true)) {
             start();
-        } else if (entries.lower(entry) == null) {
+        } else if (delayNanos < IDLE_NANOS && entries.lower(entry) == null) {
+            // For a later task the thread wakes in time by itself.
             LockSupport.unpark(thread);
         }
         return task;

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.control;
 
+
 import com.google.common.collect.Lists;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
@@ -17,6 +18,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
@@ -164,6 +166,7 @@ public final class ControlCall {
             case ReplaceNamed _, DestroyHeapById _, AllocateAs _, RetireAs _, AllocatePooled _ -> true;
             case Identify(OpenNamed open) -> open.create();
             case OpenNamed open -> open.create();
+            case LeaseLock _ -> true;
             case OpenHeap open -> open.create();
             default -> false;
         };

@@ -27,6 +27,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
@@ -125,7 +126,7 @@ public final class IdleSessionTracker {
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
             case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _, ReadHeapUse _ -> true;
-            case Introduce _, ClaimName _ -> true;
+            case Introduce _, ClaimName _, LeaseLock _ -> true;
             default -> false;
         };
     }

@@ -1,9 +1,12 @@
 package io.leasehold.lease.internal.node.grant;
 
+import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ReplyEncoder;
 import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// A client's request for one lease or several, which is answered once: when all are granted, or when the first is refused. Only
@@ -24,6 +27,8 @@ public final class LeaseDemand {
     @Nullable NodeLease base;
     /// The terms of that upgrade as they were asked for.
     @Nullable LeaseTerms upgradeTerms;
+    /// See [RequestedLeases#grantAtOnce].
+    @Nullable Function<Granted, Reply> envelope;
     long patienceEndsNanos;
     /// In the order of the request.
     final List<NodeLease> leases = new ArrayList<>();
@@ -61,6 +66,11 @@ public final class LeaseDemand {
     ReplyEncoder reply(ReplyEncoder out, long nowNanos) {
         NodeLease first = leases.getFirst();
         LeaseTerms terms = first.terms;
+        if (envelope != null) {
+            return out.any(requestId, envelope.apply(new Granted(first.id(), first.offset(), first.lengthBytes(), key(first),
+                    session.generation, first.word, first.era, first.beginNanos, terms.unitNanos(), terms.units(),
+                    first.beginNanos + terms.lifeNanos(), nowNanos)));
+        }
         int count = leases.size();
         out.granted(requestId, count, first.id(), first.offset(), first.lengthBytes(), key(first), session.generation, first.word,
                 first.era).terms(count, first.beginNanos, terms.unitNanos(), terms.units(), first.beginNanos + terms.lifeNanos(), nowNanos);

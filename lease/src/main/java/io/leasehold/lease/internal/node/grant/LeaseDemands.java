@@ -39,6 +39,7 @@ public final class LeaseDemands {
         demand.reset(session, requestId, outcome);
         demand.patienceEndsNanos = patienceEndsNanos;
         demand.base = wanted.base;
+        demand.envelope = wanted.envelope;
         demand.left = wanted.spaces.size();
         session.demands.add(demand);
         if (!session.account.tryAddLeases(demand.left)) {
@@ -112,6 +113,10 @@ public final class LeaseDemands {
     }
 
     private void awaitActivation(LeaseDemand demand) {
+        if (demand.envelope != null) {
+            refuse(demand, Reason.CONFLICT, "the session has no active data queue pair, and others may take the range meanwhile");
+            return;
+        }
         if (demand.stall == null) {
             demand.stall = new Timer<>(() -> {
                 if (has(demand, lease -> lease.state == State.STALLED)) {

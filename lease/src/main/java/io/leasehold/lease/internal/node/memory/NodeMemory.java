@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node.memory;
 
+
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import java.lang.foreign.MemorySegment;
@@ -203,9 +204,9 @@ public final class NodeMemory {
         return memory.get(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset() + offset);
     }
 
-    /// Only for memory that no client has leased yet.
-    public void setFirstWord(Allocation allocation, long word) {
-        memory.set(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset(), word);
+    /// Only for memory on which no client has a lease.
+    public void setWord(Allocation allocation, int offset, long word) {
+        memory.set(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset() + offset, word);
     }
 
     public boolean hasFreed() {

@@ -12,6 +12,7 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -24,7 +25,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -33,21 +33,21 @@ import org.jspecify.annotations.Nullable;
 /// No lease outlives the node's longest term, and between two leases on one range a waiting client would get its turn. So a lock has two
 /// cells. A client needs both at once to begin, and then keeps one. From time to time it leases the other before it gives that one up.
 /// The first cell holds the latest token, and the mark that lets the node free the lock when it is unused.
+///
+/// The node itself takes a lock that nobody holds or awaits, in one round trip.
 public final class LeasedLockHold implements Hold {
-    private static final int CELL_BYTES = ReservedNames.LOCK_BYTES / 2;
     /// The session extends a lease by this at half-life, so a client that falls silent keeps the lock for 1.5 s to 6 s.
     private static final Duration TERM = Duration.ofSeconds(3);
     private static final Duration LIFE = Duration.ofSeconds(60);
     /// A waiter may have the free cell for so long, and looks for an interrupt as often.
     static final Duration WAIT = Duration.ofMillis(250);
     private static final int CHANGES_PER_LIFE = 4;
-    /// A client raises a token by so much without asking the node for the time.
-    private static final long STEP_MICROS = TimeUnit.SECONDS.toMicros(1);
     /// A change of cells may come late by most of a lease's life, but one that stood still half-way would block all later ones.
     private static final Workers MOVERS = Workers.queueing(16);
 
     private final Cells cells;
     private final long token;
+    private final boolean hasFoundNodeAlone;
     private final Notice lost = new Notice("leasehold-lock-lost");
     /// `null` when the hold is over.
     private final AtomicReference<@Nullable Lease> lease;
@@ -56,35 +56,50 @@ public final class LeasedLockHold implements Hold {
     /// @param life the longest that the node lets a lease live
     private record Cells(Session session, NamedMemory memory, Duration life) {
         Duration period() {
-            return life.dividedBy(CHANGES_PER_LIFE);
+            return periodOf(life);
         }
 
         Lease lease(int cell, Duration wait) {
-            return session.acquire(memory, LeaseRequest.write(memory.address().plus((long) cell * CELL_BYTES), CELL_BYTES,
-                    Comparators.min(TERM, period())).withMaxLife(life).withPatience(wait).autoExtended());
+            return session.acquire(memory, LeaseRequest.write(memory.address().plus((long) cell * LockCells.CELL_BYTES),
+                    LockCells.CELL_BYTES, termWithin(life)).withMaxLife(life).withPatience(wait).autoExtended());
         }
     }
 
-    private LeasedLockHold(Cells cells, Lease lease, long token) {
+    private LeasedLockHold(Cells cells, Lease lease, long token, boolean hasFoundNodeAlone) {
         this.cells = cells;
         this.lease = new AtomicReference<>(lease);
         this.token = token;
+        this.hasFoundNodeAlone = hasFoundNodeAlone;
     }
 
     /// Tries to acquire the lock in the named memory `name`, for up to `timeout` and a short time at most.
     ///
     /// @throws LeaseConflictException if the lock was freed meanwhile; even `tryLock` then has to try again
     public static Optional<LeasedLockHold> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
-        // A contender that stood still with one cell would keep the holder from changing to it.
-        return Threads.offCarrier(Threads.waiter("leasehold-lock-attempt"), () -> attempt(session, name, timeout, wallClock));
+        // A lock lies beside its name. A holder on another node would not notice that a restart has given the name away.
+        NamedMemory known = !session.isOfCluster() ? null
+                : session.openOrCreate(name, ReservedNames.LOCK_BYTES, Placement.on(session.roster().lockNode()));
+        Session part = known == null ? session : session.on(known.address().node());
+        Duration life = Comparators.min(LIFE, part.maxTerm());
+        return takeIfFree(part, name, known, life, wallClock).or(() -> {
+            Cells cells = new Cells(part, known != null ? known : part.openOrCreate(name, ReservedNames.LOCK_BYTES), life);
+            // A contender that stood still with one cell would keep the holder from changing to it.
+            return Threads.offCarrier(Threads.waiter("leasehold-lock-attempt"), () -> contend(cells, timeout, wallClock));
+        });
     }
 
-    private static Optional<LeasedLockHold> attempt(Session session, String name, Duration timeout, InstantSource wallClock) {
-        // A lock lies beside its name. A holder on another node would not notice that a restart has given the name away.
-        NamedMemory memory = session.openOrCreate(name, ReservedNames.LOCK_BYTES,
-                session.isOfCluster() ? Placement.on(session.roster().lockNode()) : Placement.anywhere());
-        Session part = session.isOfCluster() ? session.on(memory.address().node()) : session;
-        Cells cells = new Cells(part, memory, Comparators.min(LIFE, part.maxTerm()));
+    private static Optional<LeasedLockHold> takeIfFree(Session node, String name, @Nullable NamedMemory known, Duration life,
+            InstantSource wallClock) {
+        try {
+            return node.takeFreeLock(name, known, termWithin(life), life, micros(wallClock.instant()))
+                    .map(taken -> start(new Cells(node, taken.memory(), life), taken.lease(), taken.token(), !taken.hasPeers()));
+        } catch (NoSuchNameException e) {
+            throw known == null ? e : freed(e);
+        }
+    }
+
+    private static Optional<LeasedLockHold> contend(Cells cells, Duration timeout, InstantSource wallClock) {
+        Session part = cells.session;
         Duration wait = Comparators.min(timeout, Comparators.min(WAIT, cells.period().dividedBy(2)));
         Lease first = null;
         try {
@@ -94,13 +109,13 @@ public final class LeasedLockHold implements Hold {
                 batch.compareAndSwap(first, Long.BYTES, 0, ReservedNames.LOCK_MARK);
                 batch.execute();
                 long last = batch.previous(position);
-                long token = Math.max(last + 1, micros(timeOfHold(part, last, wallClock.instant())));
+                Instant now = wallClock.instant();
+                long token = LockCells.nextToken(last, micros(now), () -> micros(part.wallClock().orElse(now)));
                 // The node has executed this under the first lease, which was therefore live when it granted the second.
                 if (first.compareAndSwap(0, last, token) != last || !second.isLive()) {
                     return Optional.empty();
                 }
-                LeasedLockHold tenure = new LeasedLockHold(cells, first, token);
-                tenure.start(first);
+                LeasedLockHold tenure = start(cells, first, token, false);
                 first = null;
                 return Optional.of(tenure);
             } catch (AccessDeniedException _) {
@@ -110,7 +125,7 @@ public final class LeasedLockHold implements Hold {
         } catch (LeaseConflictException | LeaseExpiredException _) {
             return Optional.empty();
         } catch (NoSuchNameException e) {
-            throw LeaseConflictException.of("the lock was freed during each attempt", e);
+            throw freed(e);
         } finally {
             if (first != null) {
                 first.close();
@@ -118,19 +133,33 @@ public final class LeasedLockHold implements Hold {
         }
     }
 
-    /// Tokens that one wrong clock has pushed into the future would go back when the node restarts. So a long step needs the consent of
-    /// the node's clock, unless the node has no token yet to go on from.
-    private static Instant timeOfHold(Session node, long last, Instant own) {
-        return last == 0 || micros(own) - last < STEP_MICROS ? own : Comparators.min(own, node.wallClock().orElse(own));
+    private static LeaseConflictException freed(NoSuchNameException cause) {
+        return LeaseConflictException.of("the lock was freed during each attempt", cause);
+    }
+
+    /// `Duration.dividedBy` calculates with BigDecimal.
+    private static Duration periodOf(Duration life) {
+        return Duration.ofNanos(life.toNanos() / CHANGES_PER_LIFE);
+    }
+
+    private static Duration termWithin(Duration life) {
+        return Comparators.min(TERM, periodOf(life));
     }
 
     private static long micros(Instant time) {
         return ChronoUnit.MICROS.between(Instant.EPOCH, time);
     }
 
-    private void start(Lease first) {
-        watch(first);
-        moveLater(1);
+    private static LeasedLockHold start(Cells cells, Lease first, long token, boolean hasFoundNodeAlone) {
+        LeasedLockHold hold = new LeasedLockHold(cells, first, token, hasFoundNodeAlone);
+        hold.watch(first);
+        hold.moveLater(1);
+        return hold;
+    }
+
+    /// Whether the node has said that it knew of no cluster when the hold began.
+    public boolean hasFoundNodeAlone() {
+        return hasFoundNodeAlone;
     }
 
     private void watch(Lease watched) {
