@@ -22,9 +22,12 @@ final class StandardCodecs {
     record Utf8(String name) implements Codec<String>, DirectCodec<String> {
         @Override
         public byte[] toBytes(String value) {
-            // This refuses an unpaired surrogate, which the JDK would replace.
-            int _ = encodedBytes(value);
-            return value.getBytes(StandardCharsets.UTF_8);
+            byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
+            if (com.google.common.primitives.Bytes.contains(bytes, (byte) '?')) {
+                // The JDK may have put that in place of an unpaired surrogate, which this refuses.
+                int _ = encodedBytes(value);
+            }
+            return bytes;
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node.memory;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// The root and the chunks that a heap has at one time, for lookups that allocate nothing. Thread-safe, since each hint is checked.
@@ -11,39 +12,33 @@ final class ChunkTable {
     private static final int HINTS = 1024;
 
     private final Allocation[] spaces;
-    /// What the last search in each mebibyte has found.
-    private final @Nullable Allocation[] hints = new Allocation[HINTS];
+    /// Their offsets, and behind those one that no range has.
+    private final long[] starts;
+    /// For each mebibyte, the index from which to look for its spaces. Small ones share a mebibyte, and must not replace each other's hint.
+    private final int[] hints = new int[HINTS];
 
     ChunkTable(List<Allocation> spaces) {
         this.spaces = spaces.toArray(Allocation[]::new);
         Arrays.sort(this.spaces, Comparator.comparingLong(Allocation::offset));
+        starts = LongStream.concat(Arrays.stream(this.spaces).mapToLong(Allocation::offset), LongStream.of(Long.MAX_VALUE)).toArray();
     }
 
     /// The root or chunk that holds all of the range.
     @Nullable Allocation find(long offset, long lengthBytes) {
+        if (offset < starts[0] || offset == Long.MAX_VALUE) {
+            return null;
+        }
         int place = (int) (offset >>> HINT_SHIFT) & (HINTS - 1);
-        Allocation space = hints[place];
-        if (space == null || !space.covers(offset, lengthBytes)) {
-            space = search(offset);
-            if (space == null || !space.covers(offset, lengthBytes)) {
-                return null;
-            }
-            hints[place] = space;
+        long mebibyte = offset >>> HINT_SHIFT << HINT_SHIFT;
+        int at = hints[place];
+        if (starts[at] > offset || starts[at + 1] <= mebibyte) {
+            int found = Arrays.binarySearch(starts, mebibyte);
+            at = found >= 0 ? found : Math.max(0, -found - 2);
+            hints[place] = at;
         }
-        return space;
-    }
-
-    private @Nullable Allocation search(long offset) {
-        int low = 0;
-        int high = spaces.length;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (spaces[middle].offset() <= offset) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
+        while (starts[at + 1] <= offset) {
+            at++;
         }
-        return low == 0 ? null : spaces[low - 1];
+        return spaces[at].covers(offset, lengthBytes) ? spaces[at] : null;
     }
 }
