@@ -63,7 +63,7 @@ public final class RemoteAtomicLong implements RemoteStructure {
 
     /// Sets the value, and returns the old one. It costs a READ and a CAS, since the verbs have no swap.
     public long getAndSet(long value) {
-        return getAndUpdate(_ -> value);
+        return store.get().trySwap(0, value).orElseGet(() -> getAndUpdate(_ -> value));
     }
 
     /// Sets the value to `desired` if it is `expected`, and returns whether it was.

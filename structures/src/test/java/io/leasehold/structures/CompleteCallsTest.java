@@ -2,6 +2,8 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
+import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
@@ -114,7 +116,6 @@ final class CompleteCallsTest implements RunSeed.Reported {
     @Test
     void aHandleThatCallsTakesNoLease() {
         var map = map(Link.TCP, AccessPath.AUTOMATIC, Codec.BYTES);
-        long before = grants();
         Map<String, byte[]> entries = Maps.toMap(IntStream.range(0, 2000).mapToObj(Integer::toString).toList(), _ -> new byte[10]);
         map.putAll(entries);
         map.set("long", bytes(2 << 20));
@@ -122,7 +123,7 @@ final class CompleteCallsTest implements RunSeed.Reported {
         assertThat(map.getAll(entries.keySet())).hasSameSizeAs(entries);
         assertThat(map.scan()).hasSize(map.size());
         assertThat(map.removeAll(entries.keySet())).isEqualTo(entries.size());
-        assertThat(grants()).isEqualTo(before);
+        assertThat(grants()).isZero();
     }
 
     @ParameterizedTest

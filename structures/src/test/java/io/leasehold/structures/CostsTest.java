@@ -181,13 +181,13 @@ final class CostsTest {
         try (var counter = client.counter("counter").open(); Table table = new Table(1)) {
             table.given(() -> counter.set(0));
             table.row("get", 1, 0, counter::get);
-            table.row("set, a READ and a CAS", 2, 0, () -> counter.set(1));
-            table.row("getAndSet", 2, 0, () -> counter.getAndSet(1));
+            table.row("set", 1, 0, () -> counter.set(1));
+            table.row("getAndSet", 1, 0, () -> counter.getAndSet(1));
             table.row("addAndGet", 1, 0, () -> counter.addAndGet(2));
             table.row("compareAndSet", 1, 0, () -> counter.compareAndSet(0, 1));
         }
         try (Table table = new Table(OVERHEAD_BYTES)) {
-            table.row("lock and unlock, with leases on two cells", 7, 1, () -> {
+            table.row("lock and unlock, which are two operations", 2, 1, () -> {
                 lock.lock();
                 try {
                     long _ = lock.token();

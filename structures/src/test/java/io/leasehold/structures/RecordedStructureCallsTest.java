@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.RemoteHeap;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -156,5 +157,41 @@ final class RecordedStructureCallsTest {
         expect(update("02"), "00 01" + PLACE + "00000001 00000001 0a");
         expect(update("02"), "00 02" + PLACE + "00000002 00000001 0b");
         expect(update("02"), "00 00" + PLACE + "00000002");
+    }
+
+    @Test
+    void aCounter() {
+        RemoteHeap _ = client.session().openHeap("recorded", 128);
+        String zero = "0000000000000000";
+        expect("01 06", "00" + zero.repeat(16));
+        expect("01 06 04", "00 0100474e4f4c484c" + zero.repeat(15));
+        expect("01 01 04", "00" + SERVICE);
+        expect(update("03" + zero + "0000000000000005"), "00" + zero);
+        expect(update("02" + zero + "0000000000000002"), "00 0000000000000005");
+        expect(update("04 0000000000000007 0000000000000009"), "00 0000000000000007");
+        expect("01 03" + zero + "01" + zero + zero, "00 0000000000000009");
+        expect("01 03" + zero + "02" + zero + zero, "01");
+    }
+
+    @Test
+    void aFullQueue() {
+        client.queue("recorded", RAW).capacity(1).open();
+        String front = PLACE + "00000000 0000000000000000";
+        expect("01 01 02" + CODEC, "00" + SERVICE);
+        expect("01 03" + SERVICE + "0a", "00");
+        expect(update("05 0002 00000001 0a 00000001 0b"), "00 0001" + PLACE + "00000001" + front);
+        expect("01 03" + SERVICE + "0a", "00" + front);
+        expect(update("01 01 00000001 0b"), "01");
+    }
+
+    @Test
+    void theJanitorsWordsAndTheUpgradeOfAMap() {
+        client.map("recorded", RAW, RAW).options(MapOptions.defaults().withJanitorPause(Duration.ZERO)).open();
+        String swap = "fc 01 0000000000000000 0000000000000007";
+        expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
+        expect("01 03" + SERVICE + swap, "01");
+        expect(update(swap), "00 01");
+        expect(update(swap), "00 00");
+        expect("01 06 05", "00 04000050414d484c .{384} 0700000000000000 .{608}");
     }
 }

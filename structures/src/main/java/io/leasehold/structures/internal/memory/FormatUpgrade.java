@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.memory;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.function.BooleanSupplier;
 
 /// Moves a structure to its next format when it first needs that. Until then 0.1.0 clients can open it. Thread-safe.
 public final class FormatUpgrade {
@@ -27,7 +28,12 @@ public final class FormatUpgrade {
     ///
     /// @throws IllegalArgumentException if its length needs the next format, and that must wait
     public void requireFor(Memory memory, int valueBytes) {
-        if (valueBytes > RELEASED_VALUE_BYTES_MAX && !tryUpgrade(memory)) {
+        requireFor(memory, valueBytes, () -> false);
+    }
+
+    /// @param swapsByCall has the node change the first word, and returns whether it has
+    public void requireFor(Memory memory, int valueBytes, BooleanSupplier swapsByCall) {
+        if (valueBytes > RELEASED_VALUE_BYTES_MAX && !tryUpgrade(memory, swapsByCall)) {
             throw new IllegalArgumentException(valueBytes + " bytes are more than the limit of " + RELEASED_VALUE_BYTES_MAX + " "
                     + OBSTACLE);
         }
@@ -35,8 +41,14 @@ public final class FormatUpgrade {
 
     /// Returns whether the next format may be used.
     public boolean tryUpgrade(Memory memory) {
+        return tryUpgrade(memory, () -> false);
+    }
+
+    private boolean tryUpgrade(Memory memory, BooleanSupplier swapsByCall) {
         if (!isDone && !memory.hasReleasedUsers()) {
-            swap(memory);
+            if (!swapsByCall.getAsBoolean()) {
+                swap(memory);
+            }
             // A client that opened the structure just before the swap has leased its root, so the node knows of it.
             isDone |= !memory.hasReleasedUsers();
         }

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.io.Closer;
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.ControlMessage;
@@ -11,6 +12,7 @@ import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.LeaseCopy;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
@@ -32,6 +34,7 @@ final class StreamAttacks {
     private static final int RAFT_METHODS = 6;
     private static final byte[] OPEN = Bytes.concat(new byte[] {StructureCalls.VERSION, StructureCalls.OPEN},
             StructureCalls.describe(StructureCalls.MAP, Codec.BYTES, Codec.BYTES));
+    private static final byte[] ROOT = {StructureCalls.VERSION, StructureCalls.ROOT};
     private static final List<String> PROVIDERS = List.of(StructureCalls.PROVIDER, AwaitChange.PROVIDER, LeaseAccess.PROVIDER,
             LeaseCopy.PROVIDER, Request.PROVIDER);
 
@@ -58,7 +61,34 @@ final class StreamAttacks {
                     byte[] _ = own.call(true, damaged(own.request(ChangeKind.PUT, true, i + 2, value())));
                     siege.tried(Attack.CALLS, false, () -> "");
                 }
+                forgeUpkeep(own, readable);
             }
+        }
+    }
+
+    /// The calls that read or change more than one entry.
+    private void forgeUpkeep(CalledMap own, CalledMap readable) throws IOException {
+        byte[] root = readable.call(false, ROOT);
+        Preconditions.checkState(isDone(root), "a reader cannot read the root, so the others prove nothing");
+        byte[] creation = Bytes.concat(ROOT, new byte[] {StructureCalls.MAP, 0}, Arrays.copyOfRange(root, 1, 1 + MapRoot.HEADER_BYTES));
+        byte[] upgrade = Bytes.concat(ROOT, new byte[] {StructureCalls.UPGRADE_MAP});
+        byte[] time = new byte[MapProtocol.TIME_BYTES];
+        List<byte[]> operations = List.of(Bytes.concat(new byte[] {MapProtocol.JANITOR, 0}, new byte[Long.BYTES], Longs.toByteArray(-1)),
+                Bytes.concat(new byte[] {MapProtocol.SCAN}, time, Ints.toByteArray(0), Ints.toByteArray(1 << 14)),
+                Bytes.concat(time, new byte[] {MapProtocol.EXPIRE}, Ints.toByteArray(0)),
+                Bytes.concat(new byte[] {MapProtocol.BATCH}, time, new byte[] {0, 1}, CalledMap.operation(ChangeKind.SET, value())));
+        for (int i = 0; i < TRIES; i++) {
+            byte[] operation = operations.get(i % operations.size());
+            for (boolean isUpdate : List.of(true, false)) {
+                byte[] _ = readable.call(true, readable.request(isUpdate, 2L * TRIES + i, operation));
+                byte[] _ = own.call(true, damaged(own.request(isUpdate, 2L * TRIES + i, operation)));
+                byte[] _ = readable.call(isUpdate, i % 2 == 0 ? upgrade : creation);
+            }
+            byte[] _ = own.call(true, damaged(creation));
+            byte[] now = readable.call(false, ROOT);
+            // An honest client may count entries meanwhile, and may move the janitor's due time.
+            int fixed = 1 + MapRoot.JANITOR_OFFSET + Long.BYTES;
+            siege.tried(Attack.CALLS, !Arrays.equals(now, 0, fixed, root, 0, fixed), () -> "a reader has changed a root");
         }
     }
 
@@ -167,14 +197,21 @@ final class StreamAttacks {
         }
 
         byte[] request(ChangeKind kind, boolean isUpdate, long sequence, byte[] value) {
-            ByteBuffer bytes = ByteBuffer.allocate(StructureCalls.headerBytes(isUpdate) + MapProtocol.TIME_BYTES + 1
-                    + MapProtocol.OPERATION_BYTES + 1 + value.length);
+            return request(isUpdate, sequence, Bytes.concat(new byte[MapProtocol.TIME_BYTES], new byte[] {1}, operation(kind, value)));
+        }
+
+        byte[] request(boolean isUpdate, long sequence, byte[] operations) {
+            ByteBuffer bytes = ByteBuffer.allocate(StructureCalls.headerBytes(isUpdate) + operations.length);
             bytes.put(StructureCalls.VERSION).put(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY).putLong(handle);
             if (isUpdate) {
                 bytes.put((byte) 0).putLong(sequence);
             }
-            return bytes.put(new byte[MapProtocol.TIME_BYTES]).put((byte) 1).put((byte) MapProtocol.KINDS.indexOf(kind)).putLong(0)
-                    .putInt(1).put((byte) 'k').putInt(value.length).put(value).array();
+            return bytes.put(operations).array();
+        }
+
+        static byte[] operation(ChangeKind kind, byte[] value) {
+            return ByteBuffer.allocate(MapProtocol.OPERATION_BYTES + 1 + value.length).put((byte) MapProtocol.KINDS.indexOf(kind))
+                    .putLong(0).putInt(1).put((byte) 'k').putInt(value.length).put(value).array();
         }
     }
 }

@@ -1,64 +1,82 @@
 package io.leasehold.structures.internal.client.counter;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.bytes.Words;
+import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
+import io.leasehold.structures.internal.format.counter.CounterRoot;
 import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.protocol.call.CounterProtocol;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.function.ToIntFunction;
 
-/// Runs the operations of a counter on one memory. Thread-safe.
-///
-/// ```
-/// root   format:64 | value:64 | zero up to 128 bytes        little-endian
-/// ```
-public record CounterEngine(Memory memory, String description, TimeLimit timeout) implements Engine<CounterEngine> {
-    /// "LHLONG", and the version in the lowest byte.
-    public static final long FORMAT = 0x4C48_4C4F_4E47_0001L;
-    public static final int ROOT_BYTES = 128;
-
-    private static final int VALUE_OFFSET = Long.BYTES;
-
+/// Runs the operations of a counter on one memory: by calls where a complete node takes them, and otherwise by atomics. Thread-safe.
+public record CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout) implements Engine<CounterEngine> {
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
     /// @throws IllegalArgumentException if `memory` holds something else
     public static CounterEngine open(Memory memory, String name, TimeLimit timeout) {
-        CounterEngine counter = new CounterEngine(memory, "an operation on counter '" + name + "'", timeout);
+        CallLink link = new CallLink(CallLink.homeOf(memory), AccessPath.AUTOMATIC, StructureCalls.describe(StructureCalls.COUNTER),
+                timeout);
+        CounterEngine counter = new CounterEngine(memory, link, "an operation on counter '" + name + "'", timeout);
         // Another kind of structure that is being created has the first word 0 too.
-        long format = memory.rootBytes() == ROOT_BYTES ? counter.read(0) : -1;
-        if (format == 0) {
-            format = counter.change(access -> access.compareAndSwap(memory.root(), 0, FORMAT));
-        }
-        if (format != 0 && format != FORMAT) {
+        if (memory.rootBytes() != CounterRoot.BYTES || counter.openFormat() != CounterRoot.FORMAT) {
             throw new IllegalArgumentException("'" + name + "' is no counter, or one of a later format");
         }
         return counter;
     }
 
-    @Override
-    public CounterEngine on(Memory other) {
-        return new CounterEngine(other, description, timeout);
+    private long openFormat() {
+        if (link.root().open(() -> new byte[] {StructureCalls.COUNTER}) instanceof MemorySegment root) {
+            return root.get(LittleEndian.LONG, 0);
+        }
+        long format = read(0);
+        format = format != 0 ? format : change(access -> access.compareAndSwap(memory.root(), 0, CounterRoot.FORMAT));
+        return format != 0 ? format : CounterRoot.FORMAT;
     }
 
-    /// The words of the root from the value on.
+    @Override
+    public CounterEngine on(Memory other) {
+        return new CounterEngine(other, link.on(CallLink.homeOf(other)), description, timeout);
+    }
+
+    @Override
+    public void close() {
+        link.close();
+    }
+
+    /// The value, which is the word at offset 0.
     record Direct(EngineRunner<CounterEngine> calls) implements Words {
         @Override
         public long readWord(long offset) {
-            return calls.call(counter -> counter.read(VALUE_OFFSET + offset));
+            return calls.call(counter -> counter.call(CounterProtocol.GET, 0, 0).orElseGet(() -> counter.read(CounterRoot.VALUE_AT)));
         }
 
         @Override
         public long fetchAndAdd(long offset, long addend) {
-            return calls.call(counter -> counter.change(access -> access.fetchAndAdd(counter.addressOf(offset), addend)));
+            return calls.call(counter -> counter.call(CounterProtocol.ADD, 0, addend)
+                    .orElseGet(() -> counter.change(access -> access.fetchAndAdd(counter.valueAddress(), addend))));
         }
 
         @Override
         public long compareAndSwap(long offset, long expected, long desired) {
-            return calls.call(counter -> counter.change(access -> access.compareAndSwap(counter.addressOf(offset), expected, desired)));
+            return calls.call(counter -> counter.call(CounterProtocol.SWAP, expected, desired)
+                    .orElseGet(() -> counter.change(access -> access.compareAndSwap(counter.valueAddress(), expected, desired))));
+        }
+
+        @Override
+        public OptionalLong trySwap(long offset, long desired) {
+            return calls.call(counter -> counter.call(CounterProtocol.SET, 0, desired));
         }
 
         @Override
@@ -67,8 +85,16 @@ public record CounterEngine(Memory memory, String description, TimeLimit timeout
         }
     }
 
-    private long addressOf(long offset) {
-        return memory.root() + VALUE_OFFSET + offset;
+    /// Returns the value before the operation, or nothing if the node has not run it.
+    private OptionalLong call(byte type, long expected, long operand) {
+        boolean isUpdate = type != CounterProtocol.GET;
+        ByteBuffer results = !link.isComplete() || !link.isReady(isUpdate, 1) ? null : link.call(
+                CallLink.newRequest(isUpdate, CounterProtocol.OPERATION_BYTES).put(type).putLong(expected).putLong(operand), isUpdate);
+        return results == null ? OptionalLong.empty() : OptionalLong.of(results.getLong());
+    }
+
+    private long valueAddress() {
+        return memory.root() + CounterRoot.VALUE_AT;
     }
 
     private long read(long offset) {

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.HeapType;
 import io.leasehold.structures.internal.client.type.Heaps;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.format.counter.CounterRoot;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +19,7 @@ import java.util.Optional;
 /// Opens and recognises counters.
 public record CounterType(String name, Root root) implements HeapType {
     public static final CounterType TYPE = new CounterType("counter",
-            new Root(CounterEngine.FORMAT, Range.singleton((long) CounterEngine.ROOT_BYTES), LeaseTerms.DEFAULT));
+            new Root(CounterRoot.FORMAT, Range.singleton((long) CounterRoot.BYTES), LeaseTerms.DEFAULT));
 
     public Share<Words> open(Opener opener, String counter, HandleSettings settings) {
         return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(),

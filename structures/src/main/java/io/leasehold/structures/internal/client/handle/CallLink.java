@@ -9,6 +9,7 @@ import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
+import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Pool;
@@ -40,7 +41,7 @@ public final class CallLink {
     /// An update is preceded by a question if the node has not been heard for so long. A writer sends a heartbeat every 250 ms.
     private static final long SILENCE_NANOS_MAX = 750_000_000;
     /// A 0.2.0 node tries an operation for a second, and may wait for memory besides.
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
+    static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
     private static final long REPEAT_PAUSE_MIN_NANOS = 100_000;
     private static final long REPEAT_PAUSE_MAX_NANOS = 50_000_000;
@@ -86,6 +87,16 @@ public final class CallLink {
         return memory instanceof LeasedMemory leased ? leased.caller() : null;
     }
 
+    /// The memory to call of a structure that may spread over a cluster: that of its root. The engine there declines whatever leads to
+    /// another node, which a 0.2.0 node would not do.
+    public static Memory homeOf(Memory memory) {
+        if (!(memory instanceof SpreadMemory spread)) {
+            return memory;
+        }
+        ResidentCaller caller = spread.home().caller();
+        return caller != null && caller.hasEngine() ? spread.home() : spread;
+    }
+
     /// Creates a link that calls on every fabric. `readPath` decides only what [#isReady] says.
     ///
     /// @throws IllegalArgumentException as [#requireEngine] does
@@ -128,6 +139,15 @@ public final class CallLink {
     /// Whether calls are the attachment's path.
     public boolean isChosen() {
         return route != null && route.isChosen;
+    }
+
+    static boolean isChosen(AccessPath path, ResidentCaller caller) {
+        return path == AccessPath.CALLS || (path == AccessPath.AUTOMATIC && caller.hasStream());
+    }
+
+    /// The way to the root on the attachment's path.
+    public RootCalls root() {
+        return route == null ? RootCalls.NONE : RootCalls.of(route.memory, path);
     }
 
     /// Whether the node has a handle for the attachment now.
@@ -258,7 +278,7 @@ public final class CallLink {
             this.caller = caller;
             hasEngine = caller.hasEngine();
             isComplete = caller.isComplete();
-            isChosen = isForced() || (path == AccessPath.AUTOMATIC && caller.hasStream());
+            isChosen = CallLink.isChosen(path, caller);
             probedNanos = memory.clock().getAsLong() - SILENCE_NANOS_MAX;
         }
 

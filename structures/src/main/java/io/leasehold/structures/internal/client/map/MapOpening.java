@@ -46,7 +46,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
             if (fresh.traits().isManaged()) {
                 CallLink.requireEngine(memory);
             }
-            MapContext<K, V> context = MapContext.open(name, memory, options, codecs.keys(), codecs.values(), fresh);
+            MapContext<K, V> context = MapEngine.open(name, memory, options, codecs, fresh, path);
             CacheSettings again = traits.accept(name, context.root().traits());
             MapEngine<K, V> engine = MapEngine.of(context, path);
             engine.configure(again);

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.memory;
 
+
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
@@ -42,7 +43,7 @@ final class ChunkLeases implements AutoCloseable {
     private volatile @Nullable Held[] found = new Held[FOUND_PLACES];
     /// The number of the lease granted last, of all heaps that an access may pass through.
     private final AtomicLong grants;
-    /// Changed under the lock.
+    /// Cleared under the lock.
     private volatile boolean isReadOnly;
 
     /// A lease, its range (repeated, so that searching touches no other object), when to replace it, and its number in the order
@@ -183,6 +184,10 @@ final class ChunkLeases implements AutoCloseable {
     /// See `Memory.isReadOnly()`.
     boolean isReadOnly() {
         return isReadOnly;
+    }
+
+    void noteReadOnly() {
+        isReadOnly = true;
     }
 
     /// See `Memory.requireWritable()`.

@@ -168,7 +168,13 @@ public final class LeasedMemory implements HeapMemory {
     /// Comes before a called update. A client that updates stays a writer, so that the node knows when the heap is worth a sweep.
     public void prepareUpdate() {
         requireWritable();
-        requireWriter();
+        try {
+            requireWriter();
+        } catch (AccessDeniedException e) {
+            // A handle that calls has no lease from which it would learn that.
+            chunks.noteReadOnly();
+            throw e;
+        }
     }
 
     @Override

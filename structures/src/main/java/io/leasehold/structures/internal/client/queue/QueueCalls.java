@@ -9,14 +9,18 @@ import static io.leasehold.structures.internal.protocol.call.QueueProtocol.PUT;
 import static io.leasehold.structures.internal.protocol.call.QueueProtocol.TAKE;
 import static io.leasehold.structures.internal.protocol.call.QueueProtocol.TAKEN_LAST;
 
+import com.google.common.primitives.Bytes;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,39 +42,61 @@ final class QueueCalls<E> {
     private final Segments segments;
     private final QueueTail tail;
     private final QueueHead<E> head;
+    private final Room room;
     /// A consumer that has found the queue empty only reads until that changes, so an outage leaves no waiting consumer in doubt.
     private volatile boolean wasEmpty;
+    /// The same holds for a producer that has found it full.
+    private volatile boolean wasFull;
 
-    QueueCalls(CallLink link, Codec<E> codec, Segments segments, QueueTail tail, QueueHead<E> head) {
+    /// What has become of the elements that are not in the queue yet.
+    enum Put { DONE, FULL, DECLINED }
+
+    QueueCalls(CallLink link, Codec<E> codec, Segments segments, QueueTail tail, QueueHead<E> head, Room room) {
         this.link = link;
         this.codec = codec;
         this.segments = segments;
         this.tail = tail;
         this.head = head;
+        this.room = room;
+    }
+
+    /// What has a node create a queue.
+    static byte[] creationOf(QueueShape shape) {
+        MemorySegment root = MemorySegment.ofArray(new long[QueueShape.ROOT_BYTES / Long.BYTES]);
+        root.set(ValueLayout.JAVA_LONG, QueueShape.FORMAT_AT, QueueShape.FORMAT);
+        shape.encode(root, 0);
+        return Bytes.concat(new byte[] {StructureCalls.QUEUE}, root.toArray(ValueLayout.JAVA_BYTE));
     }
 
     private boolean isReady(int operations) {
         return (link.hasEngine() || !segments.shape.isAcknowledged()) && link.isReady(true, operations);
     }
 
-    /// Puts some, all or none of the elements after the `published` ones, and returns whether all are in the queue.
-    boolean put(List<E> elements, AtomicInteger published) {
-        boolean goesOn = published.get() < elements.size() && (link.isComplete() || elements.size() - published.get() <= QueueSlot.RUN_MAX);
-        while (goesOn && published.get() < elements.size()) {
-            goesOn = isReady(elements.size() - published.get()) && putNext(elements, published);
+    /// Puts some, all or none of the elements after the `published` ones.
+    Put put(List<E> elements, AtomicInteger published) {
+        int left = elements.size() - published.get();
+        if (left == 0 || (!link.isComplete() && left > QueueSlot.RUN_MAX)) {
+            return Put.DECLINED;
         }
-        return goesOn;
+        if (wasFull && look(CallLink.newRequest(false, 1).put(QueueProtocol.FRONT)) instanceof ByteBuffer front && isFull(front)) {
+            return Put.FULL;
+        }
+        Put outcome = Put.DONE;
+        while (outcome == Put.DONE && published.get() < elements.size()) {
+            outcome = isReady(elements.size() - published.get()) ? putNext(elements, published) : Put.DECLINED;
+        }
+        return outcome;
     }
 
-    /// Makes one call, and returns whether the node has put all that it was sent.
-    private boolean putNext(List<E> elements, AtomicInteger published) {
+    /// Makes one call.
+    private Put putNext(List<E> elements, AtomicInteger published) {
         List<byte[]> encoded = new ArrayList<>();
         int bytes = 0;
         for (int i = published.get(); i < elements.size() && encoded.size() < StructureCalls.BATCH_MAX && bytes < FULL_BYTES; i++) {
             byte[] element = ArrayCodec.view(codec, elements.get(i));
             if (element.length > (link.isComplete() ? QueueProtocol.ELEMENT_BYTES_MAX : StructureCalls.ENTRY_BYTES_MAX - bytes)) {
                 // The one-sided engine checks the lengths of those that it puts together before it puts any.
-                return false;
+                return Put.DECLINED;
             }
             encoded.add(element);
             bytes += element.length;
@@ -85,15 +111,29 @@ final class QueueCalls<E> {
         long since = link.since();
         ByteBuffer results = call(request, true);
         int put = results == null ? 0 : link.isComplete() ? results.getShort() : results.get();
-        if (results != null && put > 0) {
-            tail.follow(getPlace(results), since);
-            link.recycle(request);
-        }
         published.addAndGet(put);
-        return put == encoded.size();
+        if (results == null) {
+            return Put.DECLINED;
+        }
+        Segments.Place behind = getPlace(results);
+        if (put > 0) {
+            tail.follow(behind, since);
+        }
+        link.recycle(request);
+        return put == encoded.size() ? Put.DONE : isFull(results) ? Put.FULL : Put.DECLINED;
     }
 
-    /// The node keeps declining while the queue is full or goes on at another node.
+    /// Takes the front of a full queue from the end of some results, if they have one.
+    private boolean isFull(ByteBuffer results) {
+        boolean isFull = results.hasRemaining();
+        if (isFull) {
+            room.noteFront(getPlace(results), results.getLong());
+        }
+        wasFull = isFull;
+        return isFull;
+    }
+
+    /// The node keeps declining while the queue goes on at another node, or is too long to count.
     private @Nullable ByteBuffer orBackOff(@Nullable ByteBuffer results) {
         if (results == null) {
             link.backOff();

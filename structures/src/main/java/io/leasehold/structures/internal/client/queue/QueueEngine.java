@@ -9,8 +9,8 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
-import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
@@ -20,6 +20,7 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +50,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         tail = new QueueTail(segments, room, timeout);
         head = new QueueHead<>(segments, blocks, timeout);
         scan = new QueueScan<>(segments, blocks, timeout);
-        calls = new QueueCalls<>(link, blocks.codec(), segments, tail, head);
+        calls = new QueueCalls<>(link, blocks.codec(), segments, tail, head, room);
     }
 
     /// Opens the queue in `memory`, and creates it if there is none.
@@ -59,10 +60,11 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
             QueueShape.Wanted wanted) {
         TimeLimit timeout = QueueRoot.limitOf(options);
         QueueShape asked = QueueShape.of(options, codec);
-        QueueShape shape = QueueRoot.open(memory, name, asked, timeout);
+        MemorySegment root = RootCalls.of(CallLink.homeOf(memory), path).open(() -> QueueCalls.creationOf(asked));
+        QueueShape shape = root != null ? QueueShape.decode(name, root) : QueueRoot.open(memory, name, asked, timeout);
         shape.requireCodec(name, codec.name());
         shape = configured(memory, name, shape, wanted, timeout);
-        CallLink link = new CallLink(called(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
+        CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
         return new QueueEngine<>(new Segments(memory, shape), new RunBlocks<>(codec, shape.codecId()),
                 new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout), link, timeout);
     }
@@ -74,7 +76,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         try {
             memory.requireWritable();
             // The engine of an earlier release would go on with the capacity that it has read.
-            ResidentCaller caller = called(memory) instanceof LeasedMemory home ? home.caller() : null;
+            ResidentCaller caller = CallLink.homeOf(memory) instanceof LeasedMemory home ? home.caller() : null;
             Preconditions.checkArgument(caller == null || caller.isCurrent(), "queue '%s' was created with capacity %s and visibility %s,"
                     + " which cannot change while its node is of 0.3.0 or earlier", name, found.capacity(),
                     Duration.ofNanos(found.visibilityNanos()));
@@ -87,27 +89,23 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
 
     /// Sets what is stated, unless the principal may only read the queue.
     void configure(String name, QueueShape.Wanted wanted) {
-        segments.shape = configured(segments.memory, name, QueueRoot.open(segments.memory, name, segments.shape, timeout), wanted, timeout);
+        segments.shape = configured(segments.memory, name, readShape(), wanted, timeout);
+    }
+
+    private QueueShape readShape() {
+        MemorySegment root = link.root().read();
+        return root != null ? QueueShape.decode("", root) : QueueRoot.open(segments.memory, "", segments.shape, timeout);
     }
 
     /// The capacity, as of a second ago at most.
     int capacity() {
-        segments.followSettings(timeout);
+        segments.followSettings(this::readShape);
         return segments.shape.capacity();
-    }
-
-    /// In a cluster the root's node is called. Its engine declines whatever leads to another node, which a 0.2.0 node would not do.
-    private static Memory called(Memory memory) {
-        if (!(memory instanceof SpreadMemory spread)) {
-            return memory;
-        }
-        ResidentCaller caller = spread.home().caller();
-        return caller != null && caller.hasEngine() ? spread.home() : spread;
     }
 
     @Override
     public QueueEngine<E> on(Memory memory) {
-        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, link.on(called(memory)), timeout);
+        QueueEngine<E> next = new QueueEngine<>(new Segments(memory, segments), blocks, upgrade, link.on(CallLink.homeOf(memory)), timeout);
         next.tail.continueFrom(tail);
         next.head.continueFrom(head);
         return next;
@@ -146,10 +144,11 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     /// @return whether all are
     public boolean put(List<E> elements, AtomicInteger published) {
         segments.memory.requireWritable();
-        if (calls.put(elements, published)) {
-            return true;
+        QueueCalls.Put called = calls.put(elements, published);
+        if (called != QueueCalls.Put.DECLINED) {
+            return called == QueueCalls.Put.DONE;
         }
-        segments.followSettings(timeout);
+        segments.followSettings(this::readShape);
         Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
         boolean mayBePut = true;
         try {
@@ -175,7 +174,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     /// @param waitNanos how long the caller is going to wait for an element, of which the node may spend a part
     boolean take(int most, long waitNanos, List<Taken<E>> harvest) {
         if (segments.shape.isAcknowledged()) {
-            segments.followSettings(timeout);
+            segments.followSettings(this::readShape);
         }
         return calls.take(most, waitNanos, harvest);
     }

@@ -33,6 +33,12 @@ public final class Room {
         return front;
     }
 
+    /// Notes the first element of a queue that is full, with the word of its slot.
+    void noteFront(Segments.Place first, long hold) {
+        front = Map.of(segments.layout.hold(first.segment(), first.position()), hold, segments.layout.serialAddress(first.segment()),
+                SegmentLayout.serial(first.segment()));
+    }
+
     /// Finds room behind everything before slot `end` of the segment `tail`, all of which has been put.
     ///
     /// @return at most `most`; 0 if the queue was full
@@ -67,8 +73,7 @@ public final class Room {
                 BitSet waiting = page.waiting(from);
                 if (count == 0 && !waiting.isEmpty()) {
                     int first = waiting.nextSetBit(0);
-                    front = Map.of(segments.layout.hold(segment, first), page.hold(first), segments.layout.serialAddress(segment),
-                            SegmentLayout.serial(segment));
+                    noteFront(new Segments.Place(segment, first), page.hold(first));
                 }
                 count += waiting.cardinality();
                 from = to;

@@ -5,7 +5,6 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.events.StructureEvents;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
-import io.leasehold.structures.internal.format.queue.QueueRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
@@ -21,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// The list of a queue's segments: finding its ends, moving them on, and recycling what lies before `first`. Thread-safe.
 ///
@@ -84,10 +84,10 @@ public final class Segments {
     }
 
     /// Reads the shape again if it is a second old, since another client may have changed the capacity or the visibility.
-    void followSettings(TimeLimit timeout) {
+    void followSettings(Supplier<QueueShape> stored) {
         long nowNanos = memory.clock().getAsLong();
         if (nowNanos - settingsNanos >= SETTINGS_NANOS) {
-            shape = QueueRoot.open(memory, "", shape, timeout);
+            shape = stored.get();
             settingsNanos = nowNanos;
         }
     }

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Writes the empty subtables of a new map.
-final class FirstSubtables {
+public final class FirstSubtables {
     /// Subtables split at a load of about 0.9, and keys do not spread evenly.
     private static final double LOAD = 0.75;
     /// One WRITE, and hence one lease, covers subtables of up to so many bytes.
@@ -38,18 +38,28 @@ final class FirstSubtables {
             for (int first = 0; first < count; first += together) {
                 long block = memory.allocate(HeapKind.INDEX, bytes);
                 blocks.add(block);
-                for (int i = 0; i < together; i++) {
-                    directory.setAtIndex(LittleEndian.LONG, (long) first + i, MapRoot.entry(depth, block + (long) i * shape.bytes()));
-                    for (int word = 0; word < shape.words(); word += SubtableShape.BUCKET_WORDS) {
-                        image.setAtIndex(LittleEndian.LONG, (long) i * shape.words() + word, HeaderWord.live(depth, (long) first + i));
-                    }
-                }
+                draw(shape, depth, first, block, image, directory);
                 access.writeNow(block, image);
             }
             return directory;
         } catch (CapacityException e) {
             blocks.forEach(block -> memory.abandon(HeapKind.INDEX, block, bytes));
             throw e;
+        }
+    }
+
+    /// Whether all subtables of `depth` are written together.
+    public static boolean areOneBlock(SubtableShape shape, int depth) {
+        return depth == 0 || (long) shape.bytes() << depth <= WRITE_BYTES;
+    }
+
+    /// Fills the image of `block` with the subtables from the suffix `first` on, and enters them in the directory.
+    public static void draw(SubtableShape shape, int depth, long first, long block, MemorySegment image, MemorySegment directory) {
+        for (long i = 0; i < image.byteSize() / shape.bytes(); i++) {
+            directory.setAtIndex(LittleEndian.LONG, first + i, MapRoot.entry(depth, block + i * shape.bytes()));
+            for (int word = 0; word < shape.words(); word += SubtableShape.BUCKET_WORDS) {
+                image.setAtIndex(LittleEndian.LONG, i * shape.words() + word, HeaderWord.live(depth, first + i));
+            }
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.format.map;
 
+
 import com.google.common.collect.ImmutableMap;
-import com.google.common.math.LongMath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
@@ -11,10 +11,8 @@ import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.value.CodecName;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -96,7 +94,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         RetryBudget budget = limitOf(options).budget(memory, "opening of a map");
         try (Access access = memory.access()) {
             if (magic(memory, access, budget) == 0) {
-                create(memory, options, keyCodec, valueCodec, fresh, budget);
+                create(memory, MapPlan.of(memory, options, keyCodec, valueCodec, fresh), budget);
             }
             // Read after the magic, which is written after all that is read here.
             return decode(memory.root(), header(memory, access, budget), keyCodec, valueCodec);
@@ -126,7 +124,7 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// The first [#HEADER_BYTES] of a new root, without the magic.
     public static MemorySegment newHeader(MapOptions options, String keyCodec, String valueCodec, int seed, int rootDepth,
             MapTraits traits) {
-        MemorySegment header = Arena.ofAuto().allocate(HEADER_BYTES, Long.BYTES);
+        MemorySegment header = MemorySegment.ofArray(new long[HEADER_BYTES / Long.BYTES]);
         header.set(LittleEndian.INT, SEED_OFFSET, seed);
         header.set(LittleEndian.INT, SHAPE_OFFSET, options.groupsPerSubtable());
         header.set(LittleEndian.INT, ROOT_DEPTH_OFFSET, rootDepth);
@@ -214,27 +212,18 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
         return (entry & BLOCK_MASK) * Memory.GRANULE;
     }
 
-    private static void create(Memory memory, MapOptions options, String keyCodec, String valueCodec, NewMap fresh, RetryBudget budget) {
-        if (memory.rootBytes() < bytes(0)) {
-            throw new IllegalArgumentException("a map takes a root of " + bytes(0) + " bytes, this one has " + memory.rootBytes());
-        }
-        int rootDepth = Math.min(options.maxDepth(), LongMath.log2((memory.rootBytes() - ENTRIES_OFFSET) / Long.BYTES, RoundingMode.DOWN));
-        long bytes = bytes(rootDepth);
-        SubtableShape shape = new SubtableShape(options.groupsPerSubtable());
+    private static void create(Memory memory, MapPlan plan, RetryBudget budget) {
         while (true) {
-            try (Exclusive exclusive = memory.exclusive(memory.root(), bytes, budget.remaining());
+            try (Exclusive exclusive = memory.exclusive(memory.root(), plan.rootBytes(), budget.remaining());
                     Access access = memory.access()) {
                 if (magic(memory, access, budget) != 0) {
                     return;
                 }
-                int depth = Math.min(rootDepth, FirstSubtables.depthFor(fresh.expectedSize(), shape));
-                MemorySegment directory = FirstSubtables.write(memory, access, shape, depth);
-                MemorySegment header = newHeader(options, keyCodec, valueCodec, fresh.seed().orElseGet(memory.random()::nextInt), rootDepth,
-                        fresh.traits());
-                exclusive.write(memory.root(), header);
-                exclusive.writeWord(memory.root() + DEPTH_OFFSET, depth);
+                MemorySegment directory = FirstSubtables.write(memory, access, plan.shape(), plan.depth());
+                exclusive.write(memory.root() + Long.BYTES, plan.header().asSlice(Long.BYTES));
+                exclusive.writeWord(memory.root() + DEPTH_OFFSET, plan.depth());
                 exclusive.write(memory.root() + ENTRIES_OFFSET, directory);
-                exclusive.writeWord(memory.root(), fresh.traits().isManaged() ? MANAGED_MAGIC : MAGIC);
+                exclusive.writeWord(memory.root(), plan.header().get(LittleEndian.LONG, 0));
                 return;
             } catch (StaleAccess e) {
                 // Whoever was faster has made the map, or it is made again from the start.

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.node.provider;
 
+
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.NoInline;
@@ -7,6 +8,7 @@ import io.leasehold.lease.internal.resident.ReaderMemory;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.cache.ManagedMap;
 import io.leasehold.structures.internal.node.cache.ManagedService;
@@ -105,6 +107,12 @@ public final class MapService implements Service {
             results.room(Long.BYTES).putLong(map.size());
             return;
         }
+        if (code == MapProtocol.JANITOR) {
+            long address = operations.get() == 0 ? map.root().janitorAddress() : map.root().janitorDueAddress();
+            boolean isMade = trySwapJanitorWord(address, operations.getLong(), operations.getLong());
+            results.room(1).put((byte) (isMade ? 1 : 0));
+            return;
+        }
         isBatch = code == MapProtocol.BATCH;
         isTimed = (isBatch || code == MapProtocol.SCAN ? operations.get() : code) != 0;
         long clientNanos = operations.getLong();
@@ -150,13 +158,27 @@ public final class MapService implements Service {
         results.bytes().putInt(start, next);
     }
 
-    private void expire(int suffix) {
+    private boolean trySwapJanitorWord(long address, long expected, long desired) {
         if (!mayWrite) {
             throw new Declined("a query must not write");
         }
-        Expired expired = managed != null ? managed.expire(suffix, this::isPast) : map.expire(suffix, this::isPast);
+        if (memory.isLocked(map.root().janitorAddress(), MapRoot.JANITOR_BYTES) || memory.word(address) != expected) {
+            return false;
+        }
+        memory.setWord(address, desired);
+        return true;
+    }
+
+    private void expire(int suffix) {
+        if (memory instanceof ReaderMemory) {
+            throw new Declined("a reader without locks cannot confirm a whole subtable");
+        }
+        Expired expired = !mayWrite ? map.expire(suffix, this::isPast, _ -> false)
+                : managed != null ? managed.expire(suffix, this::isPast) : map.expire(suffix, this::isPast);
         results.room(1 + 2 * Integer.BYTES).put((byte) expired.depth()).putInt(expired.entries()).putInt(expired.removed());
-        map.mergeNowAndThen();
+        if (mayWrite) {
+            map.mergeNowAndThen();
+        }
     }
 
     private void runAll(int count) {

@@ -37,6 +37,10 @@ final class ServedClient implements Resident.Client {
             open(request, response);
             return;
         }
+        if (type == StructureCalls.ROOT) {
+            structure.root.serve(request, mayWrite, response);
+            return;
+        }
         if (type < StructureCalls.CLOSE || type > StructureCalls.WAIT || length < headerBytes(type)) {
             response.room(1).put(StructureCalls.DECLINED);
             return;

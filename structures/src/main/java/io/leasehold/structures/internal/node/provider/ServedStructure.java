@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.counter.CounterRoot;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.node.Service;
@@ -17,6 +18,7 @@ import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -32,6 +34,7 @@ final class ServedStructure implements Resident {
     private final ResidentMemory memory;
     private final BiFunction<ServedStructure, Payer, Client> clients;
     final Readers readers;
+    final ResidentRoot root;
     private final Charge buffers;
     private int longestBytes;
     private @Nullable Service service;
@@ -41,6 +44,7 @@ final class ServedStructure implements Resident {
         this.memory = memory;
         this.clients = clients;
         readers = new Readers(memory);
+        root = new ResidentRoot(memory);
         buffers = memory.payer().charge(Purpose.BOOKKEEPING, "");
     }
 
@@ -84,22 +88,23 @@ final class ServedStructure implements Resident {
         }
     }
 
-    /// Opens the map or the queue that the root describes, for a query without a handle. Its client has compared the codecs.
+    /// Opens the structure that the root describes, for a query without a handle. Its client has compared the codecs.
     boolean openAsStored() {
         try {
             return service != null || open(ByteBuffer.wrap(storedDescription()));
         } catch (Declined | IllegalArgumentException e) {
-            LOG.log(Level.DEBUG, "the root of ''{0}'' describes no map or queue: {1}", memory.name(), e);
+            LOG.log(Level.DEBUG, "the root of ''{0}'' describes no map, queue or counter: {1}", memory.name(), e);
             return false;
         }
     }
 
     private byte[] storedDescription() {
         long format = memory.word(memory.root());
+        if (format == CounterRoot.FORMAT) {
+            return StructureCalls.describe(StructureCalls.COUNTER);
+        }
         boolean isQueue = format == QueueShape.FORMAT || format == QueueShape.UPGRADED_FORMAT;
-        byte[] root = new byte[isQueue ? QueueShape.ROOT_BYTES : MapRoot.HEADER_BYTES];
-        memory.read(memory.root(), root, 0, root.length);
-        MemorySegment header = MemorySegment.ofArray(root);
+        MemorySegment header = MemorySegment.ofArray(Arrays.copyOf(root.read(), StructureCalls.ROOT_BYTES_MAX));
         return isQueue ? StructureCalls.describeByNames(StructureCalls.QUEUE, List.of(QueueShape.decode(memory.name(), header).codec()))
                 : StructureCalls.describeByNames(StructureCalls.MAP, MapRoot.codecNames(header));
     }
@@ -118,6 +123,7 @@ final class ServedStructure implements Resident {
             case StructureCalls.MAP -> MapService.open(memory, StructureCalls.getName(described), StructureCalls.getName(described));
             case StructureCalls.QUEUE -> new QueueService(memory, StructureCalls.getName(described));
             case StructureCalls.WORK_QUEUE -> new WorkService(memory);
+            case StructureCalls.COUNTER -> new CounterService(memory);
             default -> throw new Declined("the description is of no kind of structure");
         };
     }

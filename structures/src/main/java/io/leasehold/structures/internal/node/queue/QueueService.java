@@ -37,6 +37,7 @@ public final class QueueService implements Service {
     // The place behind the elements that were put last.
     private long putSegment;
     private int putPosition;
+    private boolean isFull;
 
     /// Opens the queue in `memory`.
     ///
@@ -54,9 +55,9 @@ public final class QueueService implements Service {
         segments = new ResidentSegments(memory, shape);
         layout = segments.layout;
         head = segments.head;
-        tail = new ResidentTail(memory, shape, segments);
         block = new RunBuffer(shape.codecId());
         look = new ResidentLook(memory, segments, shape.isAcknowledged(), block);
+        tail = new ResidentTail(memory, shape, segments, look);
     }
 
     @Override
@@ -79,6 +80,11 @@ public final class QueueService implements Service {
                 }
                 case QueueProtocol.FIRST -> look.putFirst(operation.get() != 0, results);
                 case QueueProtocol.COUNT -> results.room(Integer.BYTES).putInt(look.count());
+                case QueueProtocol.FRONT -> {
+                    segments.tail.update();
+                    int _ = look.room();
+                    look.putFront(results);
+                }
                 case QueueProtocol.CHANGE -> {
                     requireDelivery(true);
                     boolean isMade = change(operation.getLong(), operation.getInt(), operation.getLong(), operation.getLong());
@@ -120,12 +126,18 @@ public final class QueueService implements Service {
             throw new Declined("the elements are too many or too long for a call");
         }
         int published = put(elements, count);
+        if (published == 0 && isFull) {
+            throw new Declined("a client of 0.4.0 has to see for itself that the queue is full");
+        }
         results.room(1 + QueueProtocol.PLACE_BYTES).put((byte) published).putLong(putSegment).putInt(putPosition);
     }
 
     private void putAll(ByteBuffer elements, GrowingBuffer results) {
         int published = put(elements, elements.getChar());
         results.room(Short.BYTES + QueueProtocol.PLACE_BYTES).putShort((short) published).putLong(putSegment).putInt(putPosition);
+        if (isFull) {
+            look.putFront(results);
+        }
     }
 
     /// Returns how many of the first elements it has put.
@@ -140,9 +152,11 @@ public final class QueueService implements Service {
         int published = 0;
         putSegment = 0;
         putPosition = 0;
+        isFull = false;
         try {
-            for (int attempt = 0; published < count && attempt < ATTEMPTS_MAX; attempt++) {
+            for (int attempt = 0; published < count && !isFull && attempt < ATTEMPTS_MAX; attempt++) {
                 int more = tail.tryPut(elements, RunBuffer.fitting(elements, elements.position(), count - published));
+                isFull = more == ResidentTail.FULL;
                 if (more > 0) {
                     skip(elements, more);
                     published += more;

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.node.queue;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
@@ -12,6 +13,7 @@ import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /// Looks at the elements that wait in a queue, by the rules of `QueueScan`. It changes nothing. Not thread-safe.
@@ -32,6 +34,7 @@ final class ResidentLook {
     private long segment;
     private int position;
     private int slotsLeft;
+    private @Nullable ElementPlace front;
 
     ResidentLook(ResidentMemory memory, ResidentSegments segments, boolean isAcknowledged, RunBuffer block) {
         this.memory = memory;
@@ -42,7 +45,10 @@ final class ResidentLook {
     }
 
     private void begin() {
-        ResidentSegments.Cursor from = isAcknowledged ? segments.first : segments.head;
+        begin(isAcknowledged ? segments.first : segments.head);
+    }
+
+    private void begin(ResidentSegments.Cursor from) {
         from.update();
         segment = from.segment;
         position = from.position;
@@ -86,6 +92,47 @@ final class ResidentLook {
             if (!pass(page)) {
                 return count;
             }
+        }
+    }
+
+    /// How many elements fit behind the tail, by the rule of `Room`. It counts the slots only if the two ends are too far apart to tell.
+    int room() {
+        front = null;
+        int capacity = QueueShape.capacityIn(memory.word(memory.root() + QueueShape.CAPACITY_AT));
+        if (capacity == QueueOptions.UNBOUNDED) {
+            return capacity;
+        }
+        begin(segments.head);
+        ResidentSegments.Cursor tail = segments.tail;
+        long between = layout.between(segment, position, tail.segment, tail.position);
+        if (between < capacity) {
+            return (int) (capacity - Math.max(0, between));
+        }
+        if (between > SLOTS_MAX) {
+            throw new Declined("the queue is too long for a call");
+        }
+        ElementPlace first = null;
+        int waiting = 0;
+        for (long left = between; left > 0;) {
+            if (position == layout.slots()) {
+                segment = segments.successor(segment);
+                position = 0;
+            }
+            SlotPage page = page((int) Math.min(left, Math.min(PAGE_SLOTS, layout.slots() - position)));
+            BitSet found = page.waiting(position);
+            first = first != null || found.isEmpty() ? first : page.place(found.nextSetBit(0));
+            waiting += found.cardinality();
+            left -= page.end - position;
+            position = page.end;
+        }
+        front = waiting < capacity ? null : first;
+        return Math.max(0, capacity - waiting);
+    }
+
+    /// Appends the front of `QueueProtocol` if the last [#room] has found none.
+    void putFront(GrowingBuffer results) {
+        if (front != null) {
+            results.room(QueueProtocol.PLACE_BYTES + Long.BYTES).putLong(front.segment()).putInt(front.position()).putLong(front.hold());
         }
     }
 

@@ -1,9 +1,7 @@
 package io.leasehold.structures.internal.node.queue;
 
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
-import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.RunBuffer;
@@ -13,13 +11,17 @@ import java.nio.ByteBuffer;
 
 /// Puts elements in the node's memory, by the steps of `QueueTail`. Not thread-safe.
 final class ResidentTail {
+    static final int FULL = -1;
+
     private final ResidentMemory memory;
     private final ResidentSegments segments;
     private final ResidentSegments.Cursor tail;
     private final SegmentLayout layout;
     private final RunBuffer block;
+    private final ResidentLook look;
 
-    ResidentTail(ResidentMemory memory, QueueShape shape, ResidentSegments segments) {
+    ResidentTail(ResidentMemory memory, QueueShape shape, ResidentSegments segments, ResidentLook look) {
+        this.look = look;
         this.memory = memory;
         this.segments = segments;
         tail = segments.tail;
@@ -30,7 +32,7 @@ final class ResidentTail {
     /// Tries to put the first of `count` elements, as one run.
     ///
     /// @param elements has them from its position on, each behind its length
-    /// @return how many it has put; 0 if it has done something else first, or lost a race
+    /// @return how many it has put; 0 if it has done something else first, or lost a race; or [#FULL]
     int tryPut(ByteBuffer elements, int count) {
         tail.update();
         long next = tail.isAtEnd() ? segments.successor(tail.segment) : 0;
@@ -41,7 +43,10 @@ final class ResidentTail {
         if (tail.isAtEnd()) {
             segments.requireSuccessorHere();
         }
-        int most = room(Math.min(count, layout.slots() - (tail.isAtEnd() ? 0 : tail.position)));
+        int most = Math.min(look.room(), Math.min(count, layout.slots() - (tail.isAtEnd() ? 0 : tail.position)));
+        if (most == 0) {
+            return FULL;
+        }
         int bytes = block.build(elements, elements.position(), most);
         if (!isAtHand(HeapKind.DATA, bytes) || (tail.isAtEnd() && !isAtHand(HeapKind.INDEX, layout.bytes()))) {
             return 0;
@@ -68,20 +73,6 @@ final class ResidentTail {
         }
         memory.reserve(kind, bytes);
         return false;
-    }
-
-    /// Elements that were removed from the middle count here, so only a client can tell that the queue is full.
-    private int room(int most) {
-        int capacity = QueueShape.capacityIn(memory.word(memory.root() + QueueShape.CAPACITY_AT));
-        if (capacity == QueueOptions.UNBOUNDED) {
-            return most;
-        }
-        segments.head.update();
-        long left = capacity - layout.between(segments.head.segment, segments.head.position, tail.segment, tail.position);
-        if (left <= 0) {
-            throw new Declined("the queue may be full");
-        }
-        return (int) Math.min(left, most);
     }
 
     /// Links a segment whose first slot holds `run`.

@@ -11,15 +11,17 @@ package io.leasehold.structures.internal.protocol.call;
 /// ```
 /// A 0.2.0 node knows only the first two, and only for a queue without acknowledged delivery.
 ///
-/// A complete node also takes these, with longer elements. The last three are queries. `TakeAll` and `Probe` are not for acknowledged
+/// A complete node also takes these, with longer elements. The last four are queries. `TakeAll` and `Probe` are not for acknowledged
 /// delivery.
 ///
 /// ```
-/// PutAll  = 5:u8 count:u16 element:bytes*           results = published:u16 place
+/// PutAll  = 5:u8 count:u16 element:bytes*           results = published:u16 place [front]
 /// TakeAll = 6:u8 most:u8                            results = outcome:u8 place element:bytes*
 /// Probe   = 7:u8                                    results = outcome:u8 place        only EMPTY is sure
 /// First   = 8:u8 withElement:u8                     results = waits:u8 [element:bytes]
 /// Count   = 9:u8                                    results = waiting:u32
+/// Front   = 10:u8                                   results = [front]
+/// front   = place hold:u64                          the first element, if the queue is full
 /// ```
 public final class QueueProtocol {
     public static final byte PUT = 1;
@@ -31,6 +33,7 @@ public final class QueueProtocol {
     public static final byte PROBE = 7;
     public static final byte FIRST = 8;
     public static final byte COUNT = 9;
+    public static final byte FRONT = 10;
     /// The longest element in a call to a complete node. A longer one needs a later format of the queue.
     public static final int ELEMENT_BYTES_MAX = 1 << 20;
 

@@ -10,12 +10,14 @@ import java.util.stream.Stream;
 /// Defines the protocol by which a node runs the operations of a structure for a client. It is big-endian.
 ///
 /// ```
-/// request  = version:u8 (Open | Close | Query | Update | Wait)
+/// request  = version:u8 (Open | Close | Query | Update | Wait | Root)
 /// Open     = 1:u8 description               its response holds handle:u64
 /// Close    = 2:u8 handle:u64
 /// Query    = 3:u8 handle:u64 operations
 /// Update   = 4:u8 handle:u64 lane:u8 sequence:u64 operations
 /// Wait     = 5:u8 handle:u64 lane:u8 sequence:u64 micros:u32 operations
+/// Root     = 6:u8 [creation]                its response holds the first bytes of the root
+/// creation = 1:u8 depth:u8 header | 2:u8 root | 4:u8 | 5:u8
 /// response = status:u8 results
 /// bytes    = length:u32 byte*
 /// ```
@@ -23,8 +25,10 @@ import java.util.stream.Stream;
 /// A client has one update in flight on each *lane*, and numbers them. The node keeps the last response of a lane, so an update that is
 /// sent again after a lost response takes effect once.
 ///
-/// A *complete* node, which is one after 0.4.0, also takes a query on a map or a queue with the handle 0. Only such a node takes a Wait:
-/// an update that it may hold back for so many microseconds, until that would have an effect.
+/// A *complete* node, which is one after 0.4.0, also takes a query with the handle 0, except on a work queue. Only such a node takes a
+/// Wait: an update that it may hold back for so many microseconds, until that would have an effect. And only such a node takes a Root,
+/// which first creates a map, a queue or a counter from the image of its root, unless another client has done so or is doing so.
+/// The last form of a creation instead moves a map from format 3 to format 4.
 public final class StructureCalls {
     public static final String PROVIDER = "leasehold.structures";
     public static final byte VERSION = 1;
@@ -34,6 +38,7 @@ public final class StructureCalls {
     public static final byte QUERY = 3;
     public static final byte UPDATE = 4;
     public static final byte WAIT = 5;
+    public static final byte ROOT = 6;
 
     /// The results follow.
     public static final byte DONE = 0;
@@ -48,11 +53,15 @@ public final class StructureCalls {
     public static final byte MAP = 1;
     public static final byte QUEUE = 2;
     public static final byte WORK_QUEUE = 3;
+    public static final byte COUNTER = 4;
+    public static final byte UPGRADE_MAP = 5;
 
     /// In place of an operation, it changes the settings of a work queue.
     public static final byte CONFIGURE_WORK = (byte) 128;
 
     public static final int LANES = 256;
+    /// The most of a root that a response holds.
+    public static final int ROOT_BYTES_MAX = 512;
     /// The longest entry or element in the operations that 0.4.0 knows.
     public static final int ENTRY_BYTES_MAX = 16 << 10;
     /// The longest value of a map in a call to a complete node. The engine copies it in one step, which the other calls wait for.

@@ -19,7 +19,9 @@ import java.util.List;
 /// batch      = -1:u8 time count:u16 (kind:u8 life:u64 key:bytes value:bytes [expected:bytes])*
 /// results    = time (outcome:u8 previous:bytes)*
 /// size       = -3:u8                       results = entries:u64
+/// janitor    = -4:u8 isDue:u8 expected:u64 desired:u64      results = isMade:u8
 /// ```
+/// The last is a CAS of the janitor's cursor or due time. An expiry in a query removes nothing.
 public final class MapProtocol {
     /// The code of a kind is its index here.
     public static final List<ChangeKind> KINDS = List.of(ChangeKind.GET, ChangeKind.CONTAINS, ChangeKind.PUT, ChangeKind.SET,
@@ -32,6 +34,7 @@ public final class MapProtocol {
     public static final byte BATCH = -1;
     public static final byte SCAN = -2;
     public static final byte SIZE = -3;
+    public static final byte JANITOR = -4;
 
     public static final byte NOT_RUN = 0;
     public static final byte ABSENT = 1;

@@ -9,6 +9,7 @@ import static io.leasehold.structures.internal.protocol.map.MapProtocol.OPERATIO
 import static io.leasehold.structures.internal.protocol.map.MapProtocol.PRESENT;
 import static io.leasehold.structures.internal.protocol.map.MapProtocol.TIME_BYTES;
 
+import com.google.common.primitives.Bytes;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
@@ -17,9 +18,12 @@ import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.ExpiryClock;
 import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
+import io.leasehold.structures.internal.format.map.MapPlan;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.Expired;
@@ -29,6 +33,7 @@ import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -218,7 +223,9 @@ public final class MapCalls<K, V> {
         if (keyBytes > KeyValueBlock.KEY_BYTES_MAX || Math.max(valueBytes, expectedBytes) > StructureCalls.VALUE_BYTES_MAX) {
             return false;
         }
-        context.upgrade().requireFor(context.memory(), valueBytes);
+        if (valueBytes > FormatUpgrade.RELEASED_VALUE_BYTES_MAX) {
+            context.upgrade().requireFor(context.memory(), valueBytes, link.root()::tryUpgradeMap);
+        }
         return true;
     }
 
@@ -268,13 +275,35 @@ public final class MapCalls<K, V> {
         return new Page<>(entries, next);
     }
 
+    /// What has a node create a map; `null` if its first subtables are too many for that.
+    public static byte @Nullable [] creationOf(MapPlan plan) {
+        return !FirstSubtables.areOneBlock(plan.shape(), plan.depth()) ? null : Bytes.concat(
+                new byte[] {StructureCalls.MAP, (byte) plan.depth()}, plan.header().toArray(ValueLayout.JAVA_BYTE));
+    }
+
+    /// Whether the node does all the work of this handle's janitor.
+    public boolean cleansAll() {
+        return isComplete && link.isChosen();
+    }
+
+    /// Has the node change a word of the janitor if that is `expected` and no client has the role by a lease, and returns whether it has.
+    /// The link must [be ready][CallLink#isReady].
+    public boolean trySwapJanitorWord(long address, long expected, long desired) {
+        ByteBuffer results = link.call(CallLink.newRequest(true, 2 + 2 * Long.BYTES).put(MapProtocol.JANITOR)
+                .put((byte) (address == context.root().janitorAddress() ? 0 : 1)).putLong(expected).putLong(desired), true);
+        return results != null && results.get() != 0;
+    }
+
     /// Has the node remove what has expired in the subtable of `suffix`, if this handle has written by calls.
-    public @Nullable Expired expire(long suffix) {
-        if (!link.hasEngine() || !link.isOpen()) {
+    ///
+    /// @param mayOnlyLook whether it is enough for another handle to learn that entries expire
+    public @Nullable Expired expire(long suffix, boolean mayOnlyLook) {
+        boolean removes = link.hasEngine() && link.isOpen();
+        if (!removes && !(mayOnlyLook && cleansAll())) {
             return null;
         }
-        ByteBuffer results = link.call(putTime(CallLink.newRequest(true, TIME_BYTES + 1 + Integer.BYTES)).put((byte) EXPIRE)
-                .putInt((int) suffix), true);
+        ByteBuffer results = link.call(putTime(CallLink.newRequest(removes, TIME_BYTES + 1 + Integer.BYTES)).put((byte) EXPIRE)
+                .putInt((int) suffix), removes);
         if (results == null) {
             return null;
         }

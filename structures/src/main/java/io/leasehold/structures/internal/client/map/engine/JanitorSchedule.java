@@ -67,7 +67,7 @@ public final class JanitorSchedule {
             isAnnounced = true;
             return;
         }
-        long count = counts ? map.context().counters().count(map.context().budget("cleaning")) : sampledCount;
+        long count = counts ? map.path().count() : sampledCount;
         boolean isNew = count != sampledCount || ((count > 0 || !counts) && ticksPerCheck < TICKS_PER_CHECK_MAX);
         if (isNew || ++checksSinceSample >= CHECKS_PER_SAMPLE) {
             cursor = janitor.sample(cursor);

@@ -6,16 +6,20 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.map.called.CalledMap;
 import io.leasehold.structures.internal.client.map.called.MapCalls;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.onesided.MapSweeper;
 import io.leasehold.structures.internal.client.map.resize.Resizer;
+import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.format.map.MapPlan;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.map.NewMap;
@@ -27,6 +31,8 @@ import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.value.CodecName;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -56,6 +62,20 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
 
     public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
         return of(context, AccessPath.ONE_SIDED);
+    }
+
+    /// Opens the map in `memory` on `path`, and creates it if there is none.
+    ///
+    /// @throws IllegalArgumentException if it has other codecs, or is no map
+    public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, MapCodecs<K, V> codecs, NewMap fresh,
+            AccessPath path) {
+        String keys = codecs.keys().name();
+        String values = codecs.values().name();
+        CodecName.check(keys);
+        CodecName.check(values);
+        MemorySegment header = RootCalls.of(memory, path).open(() -> MapCalls.creationOf(MapPlan.of(memory, options, keys, values, fresh)));
+        return MapContext.of(name, memory, options, codecs.keys(), codecs.values(),
+                header != null ? MapRoot.decode(memory.root(), header, keys, values) : MapRoot.open(memory, options, keys, values, fresh));
     }
 
     /// An engine whose operations take `path`.
@@ -113,8 +133,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         if (stated.equals(CacheSettings.NONE)) {
             return;
         }
-        MapTraits found = MapRoot.open(context.memory(), context.options(), context.codecs().keys().name(),
-                context.codecs().values().name(), NewMap.DEFAULT).traits();
+        MapTraits found = link.root().read() instanceof MemorySegment header ? MapTraits.read(header) : MapRoot.open(context.memory(),
+                context.options(), context.codecs().keys().name(), context.codecs().values().name(), NewMap.DEFAULT).traits();
         RetryBudget budget = context.budget("changing the settings");
         try {
             for (int changes = 0; !stated.applyTo(found).equals(found); changes++) {

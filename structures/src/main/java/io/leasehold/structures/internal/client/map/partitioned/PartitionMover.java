@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.map.partitioned;
 
+
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
@@ -17,7 +18,6 @@ import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
-import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
@@ -47,7 +47,7 @@ public record PartitionMover(PartitionTable table, Pacing pacing) {
         AttachmentFactory origin = new AttachmentFactory(table.at(heap.root().node()), heap, options.protection(), LeaseTerms.DEFAULT,
                 pacing);
         return Handle.open(table.name(), origin, MapRoot.limitOf(options), memory -> MapEngine.of(
-                MapContext.open(table.name(), memory, shaped, codecs.keys(), codecs.values(), fresh), path));
+                MapEngine.open(table.name(), memory, shaped, codecs, fresh, path), path));
     }
 
     private DirectMap<byte[], byte[]> open(RemoteHeap heap) {

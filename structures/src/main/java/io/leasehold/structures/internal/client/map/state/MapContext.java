@@ -36,7 +36,11 @@ public record MapContext<K, V>(String name, Memory memory, MapOptions options, M
 
     public static <K, V> MapContext<K, V> open(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values,
             NewMap fresh) {
-        MapRoot root = MapRoot.open(memory, options, keys.name(), values.name(), fresh);
+        return of(name, memory, options, keys, values, MapRoot.open(memory, options, keys.name(), values.name(), fresh));
+    }
+
+    /// For a map whose root has been read.
+    public static <K, V> MapContext<K, V> of(String name, Memory memory, MapOptions options, Codec<K> keys, Codec<V> values, MapRoot root) {
         ExpiryClock expiry = new ExpiryClock(memory.nodeClock());
         if (root.traits().expires()) {
             expiry.note();

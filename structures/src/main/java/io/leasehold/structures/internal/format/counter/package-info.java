@@ -1,0 +1,2 @@
+/// The stored root of a counter.
+package io.leasehold.structures.internal.format.counter;

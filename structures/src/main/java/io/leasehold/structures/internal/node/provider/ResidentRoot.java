@@ -1,0 +1,118 @@
+package io.leasehold.structures.internal.node.provider;
+
+import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.counter.CounterRoot;
+import io.leasehold.structures.internal.format.map.FirstSubtables;
+import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.List;
+
+/// Serves the Root of [StructureCalls]: it reads the root of a heap, and first creates the structure if it is asked to.
+///
+/// A one-sided creator holds an exclusive lease on the root, and looks at its first word afterwards. The node grants none while the engine
+/// works, so of the two exactly one creates the structure.
+record ResidentRoot(ResidentMemory memory) {
+    /// Appends the status and the results.
+    void serve(ByteBuffer creation, boolean mayWrite, GrowingBuffer response) {
+        try {
+            if (creation.hasRemaining() && mayWrite) {
+                create(creation);
+            }
+            byte[] root = read();
+            response.room(1 + root.length).put(StructureCalls.DONE).put(root);
+        } catch (Declined | IllegalArgumentException | BufferUnderflowException _) {
+            response.room(1).put(StructureCalls.DECLINED);
+        }
+    }
+
+    /// The first word is read first, since a creator writes it last.
+    byte[] read() {
+        byte[] root = new byte[(int) Math.min(memory.rootBytes(), StructureCalls.ROOT_BYTES_MAX)];
+        long format = memory.word(memory.root());
+        memory.read(memory.root(), root, 0, root.length);
+        ByteBuffer.wrap(root).order(ByteOrder.nativeOrder()).putLong(format);
+        return root;
+    }
+
+    private void create(ByteBuffer creation) {
+        switch (creation.get()) {
+            case StructureCalls.MAP -> createMap(creation.get(), image(creation, MapRoot.HEADER_BYTES));
+            case StructureCalls.QUEUE -> createQueue(image(creation, QueueShape.ROOT_BYTES));
+            case StructureCalls.COUNTER -> {
+                boolean _ = isFree(CounterRoot.BYTES) && memory.compareAndSet(memory.root(), 0, CounterRoot.FORMAT);
+            }
+            case StructureCalls.UPGRADE_MAP -> {
+                boolean _ = memory.compareAndSet(memory.root(), MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC);
+            }
+            default -> throw new Declined("the node cannot create such a structure");
+        }
+    }
+
+    private static MemorySegment image(ByteBuffer from, int bytes) {
+        long[] words = new long[bytes / Long.BYTES];
+        from.slice().order(ByteOrder.nativeOrder()).asLongBuffer().get(words);
+        return MemorySegment.ofArray(words);
+    }
+
+    private void createMap(int depth, MemorySegment header) {
+        List<String> codecs = MapRoot.codecNames(header);
+        MapRoot root = MapRoot.decode(memory.root(), header, codecs.getFirst(), codecs.getLast());
+        if (depth < 0 || depth > root.rootDepth() || !FirstSubtables.areOneBlock(root.shape(), depth)) {
+            throw new Declined("the first subtables are too many for a call");
+        }
+        long block = allocateIfFree(MapRoot.bytes(root.rootDepth()), root.shape().bytes() << depth);
+        if (block != 0) {
+            MemorySegment subtables = MemorySegment.ofArray(new long[root.shape().words() << depth]);
+            MemorySegment directory = MemorySegment.ofArray(new long[1 << depth]);
+            FirstSubtables.draw(root.shape(), depth, 0, block, subtables, directory);
+            write(block, subtables);
+            write(MapRoot.entryAddress(root.depthAddress(), 0), directory);
+            memory.setWord(root.depthAddress(), depth);
+            finish(header);
+        }
+    }
+
+    private void createQueue(MemorySegment root) {
+        QueueShape shape = QueueShape.decode(memory.name(), root);
+        SegmentLayout layout = new SegmentLayout(shape.slots());
+        long segment = allocateIfFree(QueueShape.ROOT_BYTES, layout.bytes());
+        if (segment != 0) {
+            write(segment, layout.image(0, 0));
+            shape.encode(root, SegmentLayout.pointer(0, segment));
+            finish(root);
+        }
+    }
+
+    /// Returns 0 unless the root is free. Reserving lets other creators in, so it looks again after that.
+    private long allocateIfFree(long rootBytes, int blockBytes) {
+        if (!isFree(rootBytes)) {
+            return 0;
+        }
+        memory.reserve(HeapKind.INDEX, blockBytes);
+        return isFree(rootBytes) ? memory.allocate(HeapKind.INDEX, blockBytes) : 0;
+    }
+
+    private boolean isFree(long rootBytes) {
+        return rootBytes <= memory.rootBytes() && memory.word(memory.root()) == 0 && !memory.isLocked(memory.root(), rootBytes);
+    }
+
+    private void finish(MemorySegment root) {
+        write(memory.root() + Long.BYTES, root.asSlice(Long.BYTES));
+        memory.setWord(memory.root(), root.get(ValueLayout.JAVA_LONG, 0));
+    }
+
+    private void write(long address, MemorySegment image) {
+        long[] words = image.toArray(ValueLayout.JAVA_LONG);
+        memory.write(address, words, words.length);
+    }
+}
