@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.AwaitMemory;
 import io.leasehold.lease.internal.protocol.ControlMessage.Count;
 import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -222,6 +223,15 @@ public final class RemoteHeap {
     /// @throws OutcomeUnknownException if the node did not answer; an extent that it takes too late is retired
     public Extent allocate(HeapKind kind, long minBytes, long preferredBytes) {
         return allocate(kind, minBytes, preferredBytes, 1).getFirst();
+    }
+
+    /// Waits until a complete node has so much memory at hand for its engine.
+    ///
+    /// @throws CapacityException as an allocation would
+    /// @hidden
+    @InternalApi
+    public void awaitMemory(HeapKind kind, long bytes) {
+        call("wait for memory in heap " + name, new AwaitMemory(new AllocateExtent(identity.id(), kind, bytes, bytes)), Done.class);
     }
 
     /// As [#allocate(HeapKind, long, long)], up to `count` extents with one doorbell: for a heap that is cut up. One round trip.

@@ -2,7 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.structures.internal.client.async.AsyncWorkers;
 import io.leasehold.structures.internal.client.queue.Blocking;
-import io.leasehold.structures.internal.client.queue.Taken;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.retry.Durations;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.structures.internal.client.queue.QueueStore;
-import io.leasehold.structures.internal.client.queue.Taken;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -10,6 +10,7 @@ import com.google.common.primitives.Bytes;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.rdma.DeviceOptions;
@@ -193,6 +194,23 @@ final class CompleteCallsTest implements RunSeed.Reported {
         assertThatThrownBy(() -> map.set("0", value)).isInstanceOf(CapacityException.class);
         assertThat(map.get("0")).containsExactly(7);
         assertThat(Arrays.equals(map.get("1"), value)).isTrue();
+    }
+
+    @Test
+    void aCallWaitsForMemoryThatAReaderHoldsUp_andTakesNoLease() {
+        var map = map(Link.SHARED_MEMORY, AccessPath.AUTOMATIC, Codec.BYTES);
+        Session writer = clients.getLast().session();
+        var reader = map(Link.SHARED_MEMORY, AccessPath.ONE_SIDED, Codec.BYTES);
+        byte[] value = bytes(12 << 20);
+
+        for (byte round = 0; round < 12; round++) {
+            value[0] = round;
+            map.set("key", value);
+            assertThat(reader.get("key")[0]).isEqualTo(round);
+        }
+        assertThatThrownBy(() -> IntStream.range(0, 8).forEach(key -> map.set("" + key, value))).isInstanceOf(CapacityException.class);
+
+        assertThat(writer.counts().grants()).isZero();
     }
 
     @Test

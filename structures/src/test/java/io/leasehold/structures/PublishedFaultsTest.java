@@ -5,7 +5,7 @@ import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRU
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.structures.internal.client.map.onesided.BlockImage;
-import io.leasehold.structures.internal.client.queue.Segments;
+import io.leasehold.structures.internal.client.queue.onesided.Segments;
 import io.leasehold.structures.internal.format.map.KeyValueBlock;
 import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.memory.Access;
@@ -77,16 +77,16 @@ public final class PublishedFaultsTest {
 
         /// An element can be taken before it is written.
         Q1(QUEUE, "aSlotThatIsNotYetFilledIsNotTaken", "element block is damaged",
-                in("client.queue.QueueTail$Putting.addRun", "addWrite", SKIPPED)),
+                in("client.queue.onesided.QueueTail$Putting.addRun", "addWrite", SKIPPED)),
         /// Who takes one element takes its segment away from those who still put into it.
         Q2(QUEUE, "whatIsPutIntoAPartlyTakenSegmentIsFound", "got, seed .*could not find",
-                in("client.queue.QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
+                in("client.queue.onesided.QueueHead$Operation.step", "slots", SKIPPED_AS_TRUE)),
         /// A pointer is written that others swap.
         Q3(QUEUE, "nobodyWritesToWordsThatOthersChange", "Expecting empty but was: ..WRITE at",
-                in("client.queue.Segments.advance", "compareAndSwap", by("write"))),
+                in("client.queue.onesided.Segments.advance", "compareAndSwap", by("write"))),
         /// All wait for who has appended a segment to move the tail.
         Q4(QUEUE, "aProducerThatDiesBetweenLinkingAndMovingTheTailHangsNobody", "gave up .* about to move the tail",
-                in("client.queue.QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
+                in("client.queue.onesided.QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
         /// All elements are taken into one buffer.
         Q5(QUEUE, "threadsTakeIntoMemoryOfTheirOwn", "contents of the taken elements",
                 in("format.queue.RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));

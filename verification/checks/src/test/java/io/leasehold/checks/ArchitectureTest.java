@@ -69,14 +69,13 @@ final class ArchitectureTest {
                     "node.fabric", "node.grant", "node.call", "node", "client.control", "client.data", "client.call",
                     "client.session"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue", "format.work",
-                    "format.counter", "protocol.call",
-                    "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map", "node.cache",
-                    "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle", "client.cluster",
-                    "client.type", "client.map.state", "client.map.change", "client.map.called", "client.map.resize", "client.map.onesided",
-                    "client.map.events", "client.map.engine", "client.map.store",
-                    "client.map.partitioned", "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.queue",
-                    "client.bytes", "client.counter", "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory",
-                    "backup", "admin.rebalance"));
+                    "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map",
+                    "node.cache", "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle",
+                    "client.cluster", "client.type", "client.map.state", "client.map.change", "client.map.called", "client.map.resize",
+                    "client.map.onesided", "client.map.events", "client.map.engine", "client.map.store", "client.map.partitioned",
+                    "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.queue.path", "client.queue.called",
+                    "client.queue.onesided", "client.queue", "client.bytes", "client.counter", "client.lock", "client.sorted",
+                    "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
@@ -112,7 +111,8 @@ final class ArchitectureTest {
     @CsvSource({"lease, client, node", "lease, node, client", "structures, client, node", "structures, node, client",
         "structures, admin, node", "structures, *.map, *.queue", "structures, *.queue, *.map",
         "structures, client.map.called, client.map.onesided", "structures, client.map.onesided, client.map.called",
-        "structures, client.map.called, client.map.resize"})
+        "structures, client.map.called, client.map.resize", "structures, client.queue.called, client.queue.onesided",
+        "structures, client.queue.onesided, client.queue.called"})
     void neitherSideUsesTheOther(String module, String side, String other) {
         noClasses().that().resideInAPackage("io.leasehold." + module + ".internal." + side + "..")
                 .should().dependOnClassesThat().resideInAPackage("io.leasehold." + module + ".internal." + other + "..")

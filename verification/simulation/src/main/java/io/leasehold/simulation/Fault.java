@@ -37,19 +37,22 @@ enum Fault {
     A_SPLIT_LEAVES_ENTRIES_OUT(Scenario.SPLITS, "structures.internal.client.map.resize.SubtableCopy", "distribute", "setAtIndex", SKIPPED),
 
     // ---- RemoteQueue
-    ELEMENTS_ARE_PUT_TWICE(Scenario.QUEUE, "structures.internal.client.queue.QueueTail$Putting", "fill", "publish", SKIPPED),
-    ELEMENTS_ARE_NOT_WRITTEN(Scenario.QUEUE, "structures.internal.client.queue.QueueTail$Putting", "addRun", "addWrite", SKIPPED),
-    A_FILLED_SLOT_COUNTS_AS_WON(Scenario.QUEUE, "structures.internal.client.queue.QueueTail$Putting", "fill", "previous", SKIPPED),
-    DOUBTFUL_ELEMENTS_ARE_PUT_AGAIN(Scenario.QUEUE, "structures.internal.client.queue.QueueTail$Putting", "fill", "fillAgain", SKIPPED),
-    A_LONG_RUN_COUNTS_AS_SHORT(Scenario.QUEUE, "structures.internal.client.queue.QueueTail$Putting", "fill", "runCount", SKIPPED_AS_TRUE),
-    A_BOUND_IS_OVERLOOKED(Scenario.BOUNDED, "structures.internal.client.queue.QueueTail$Putting", "step", "find", SKIPPED_AS_TRUE),
-    TAKEN_ELEMENTS_ARE_TAKEN(Scenario.QUEUE, "structures.internal.client.queue.Taking", "isMade", "previous", SKIPPED),
-    DOUBTFUL_ELEMENTS_ARE_DROPPED(Scenario.QUEUE, "structures.internal.client.queue.Taking", "take", "postAgain", SKIPPED),
+    ELEMENTS_ARE_PUT_TWICE(Scenario.QUEUE, "structures.internal.client.queue.onesided.QueueTail$Putting", "fill", "publish", SKIPPED),
+    ELEMENTS_ARE_NOT_WRITTEN(Scenario.QUEUE, "structures.internal.client.queue.onesided.QueueTail$Putting", "addRun", "addWrite", SKIPPED),
+    A_FILLED_SLOT_COUNTS_AS_WON(Scenario.QUEUE, "structures.internal.client.queue.onesided.QueueTail$Putting", "fill", "previous", SKIPPED),
+    DOUBTFUL_ELEMENTS_ARE_PUT_AGAIN(Scenario.QUEUE, "structures.internal.client.queue.onesided.QueueTail$Putting", "fill",
+            "fillAgain", SKIPPED),
+    A_LONG_RUN_COUNTS_AS_SHORT(Scenario.QUEUE, "structures.internal.client.queue.onesided.QueueTail$Putting", "fill",
+            "runCount", SKIPPED_AS_TRUE),
+    A_BOUND_IS_OVERLOOKED(Scenario.BOUNDED, "structures.internal.client.queue.onesided.QueueTail$Putting", "step", "find", SKIPPED_AS_TRUE),
+    TAKEN_ELEMENTS_ARE_TAKEN(Scenario.QUEUE, "structures.internal.client.queue.onesided.Taking", "isMade", "previous", SKIPPED),
+    DOUBTFUL_ELEMENTS_ARE_DROPPED(Scenario.QUEUE, "structures.internal.client.queue.onesided.Taking", "take", "postAgain", SKIPPED),
     ELEMENTS_TAKEN_TOGETHER_COUNT_AS_ONE(Scenario.QUEUE, "structures.internal.format.queue.SlotPage",
             "firstLeft", "holdCount", SKIPPED_AS_TRUE),
-    MARKS_ARE_OVERLOOKED(Scenario.QUEUE, "structures.internal.client.queue.QueueHead$Operation", "reach", "hold", SKIPPED),
-    A_REMOVAL_MARKS_NOTHING(Scenario.QUEUE, "structures.internal.client.queue.Removal", "take", "markFirst", SKIPPED_AS_TRUE),
-    A_SEGMENT_IS_RETIRED_TWICE(Scenario.QUEUE, "structures.internal.client.queue.Segments", "recycleFirst", "advance", SKIPPED_AS_TRUE),
+    MARKS_ARE_OVERLOOKED(Scenario.QUEUE, "structures.internal.client.queue.onesided.QueueHead$Operation", "reach", "hold", SKIPPED),
+    A_REMOVAL_MARKS_NOTHING(Scenario.QUEUE, "structures.internal.client.queue.onesided.Removal", "take", "markFirst", SKIPPED_AS_TRUE),
+    A_SEGMENT_IS_RETIRED_TWICE(Scenario.QUEUE, "structures.internal.client.queue.onesided.Segments", "recycleFirst",
+            "advance", SKIPPED_AS_TRUE),
 
     // ---- RemoteLock
     A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.client.lock.LeasedLockHold", "contend", "compareAndSwap", SKIPPED),
@@ -62,7 +65,8 @@ enum Fault {
     // ---- sweeps
     A_SWEEP_FREES_LIVE_BLOCKS(Scenario.SWEEPS, "structures.internal.client.map.onesided.MapSweeper", "sweepSubtable", "markBlocks",
             SKIPPED),
-    A_SWEEP_FREES_WAITING_ELEMENTS(Scenario.SPENT, "structures.internal.client.queue.QueueSweeper", "mark", "forEachBlockLeft", SKIPPED),
+    A_SWEEP_FREES_WAITING_ELEMENTS(Scenario.SPENT, "structures.internal.client.queue.onesided.QueueSweeper", "mark",
+            "forEachBlockLeft", SKIPPED),
     A_SWEEP_WAITS_FOR_NO_WRITER(Scenario.SWEEPS, "structures.internal.client.handle.Sweep", "run", "awaitWriters", SKIPPED),
     A_MOVED_BLOCK_IS_NOT_WRITTEN(Scenario.SWEEPS, "structures.internal.client.map.onesided.MapSweeper", "relocate", "write", SKIPPED),
 

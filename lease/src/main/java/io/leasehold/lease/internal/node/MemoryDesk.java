@@ -28,6 +28,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.AwaitMemory;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -188,6 +189,9 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
             case RetireAs(long writer, Retire retire) -> {
                 upkeep.requireWriter(session, writer, retire.heap());
                 return retire;
+            }
+            case AwaitMemory(AllocateExtent wanted) -> {
+                NodeHeap _ = heap(session, wanted.heap());
             }
             case AllocateExtent allocate -> heap(session, allocate.heap()).users().addUnregistered(session.id, true);
             case Retire retire -> heap(session, retire.heap()).users().addUnregistered(session.id, true);
@@ -424,6 +428,14 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         }
         callTargets.update(heap.id());
         return new Allocated(extent.offset(), extent.lengthBytes());
+    }
+
+    Reply confirmAtHand(NodeSession session, AllocateExtent wanted) throws RefusedException {
+        NodeHeap heap = heap(session, wanted.heap());
+        if (waits.lacks(wanted)) {
+            throw outOfMemory(wanted.minBytes(), heap.quarantinedBytes(), heap.root().account());
+        }
+        return new Done();
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
+import io.leasehold.lease.internal.protocol.ControlMessage.AwaitMemory;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
@@ -196,12 +197,17 @@ final class RequestDesk {
     }
 
     private void serveOrQueue(NodeSession session, long requestId, Request request) {
-        memory.waits().makeRoom(session, request);
-        if (memory.waits().mustWait(request)) {
-            waiting.add(new Waiting(session, requestId, request, memory.waits().horizon(request)));
+        Request wanted = wantedBy(request);
+        memory.waits().makeRoom(session, wanted);
+        if (memory.waits().mustWait(wanted)) {
+            waiting.add(new Waiting(session, requestId, request, memory.waits().horizon(wanted)));
         } else {
             serveNow(session, requestId, request);
         }
+    }
+
+    private static Request wantedBy(Request request) {
+        return request instanceof AwaitMemory(AllocateExtent wanted) ? wanted : request;
     }
 
     private void serveNow(NodeSession session, long requestId, Request request) {
@@ -233,8 +239,8 @@ final class RequestDesk {
                 }
                 continue;
             }
-            memory.waits().makeRoom(next.session, next.request);
-            if (memory.waits().mustWait(next.request, next.until)) {
+            memory.waits().makeRoom(next.session, wantedBy(next.request));
+            if (memory.waits().mustWait(wantedBy(next.request), next.until)) {
                 waiting.addLast(next);
             } else {
                 serveNow(next.session, next.requestId, next.request);
@@ -262,6 +268,7 @@ final class RequestDesk {
                 case FreeNamed free -> memory.freeNamed(session, free);
                 case OpenHeap open -> memory.openHeap(session, open);
                 case AllocateExtent allocate -> memory.allocateExtent(session, allocate);
+                case AwaitMemory(AllocateExtent wanted) -> memory.confirmAtHand(session, wanted);
                 case Retire retire -> memory.retire(session, retire);
                 case DestroyHeap destroy -> memory.destroyHeap(session, destroy);
                 case RenameNamed rename -> memory.renameNamed(session, rename);

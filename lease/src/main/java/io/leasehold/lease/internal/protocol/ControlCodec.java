@@ -19,6 +19,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
+import io.leasehold.lease.internal.protocol.ControlMessage.AwaitMemory;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
@@ -171,6 +172,7 @@ import java.util.UUID;
 /// | 53 | Introduce | | |
 /// | 54 | ClaimName | | |
 /// | 55 | LeaseLock | | |
+/// | 56 | AwaitMemory | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -316,6 +318,7 @@ public final class ControlCodec {
             case Introduce _ -> Opcode.INTRODUCE;
             case ClaimName _ -> Opcode.CLAIM_NAME;
             case LeaseLock _ -> Opcode.LEASE_LOCK;
+            case AwaitMemory _ -> Opcode.AWAIT_MEMORY;
             case Seal _ -> Opcode.SEAL;
             case Unseal _ -> Opcode.UNSEAL;
             case Forward _ -> Opcode.FORWARD;
@@ -392,6 +395,7 @@ public final class ControlCodec {
             case AddWriter(long heap, long number) -> writer.u64(heap).u64(number);
             case RemoveWriter(long number, boolean isClean) -> writer.u64(number).bool(isClean);
             case AllocateAs as -> writeRequest(as.allocate(), writer.u64(as.writer()).bool(as.isSpare()));
+            case AwaitMemory(AllocateExtent wanted) -> writeRequest(wanted, writer);
             case RetireAs(long number, Retire retire) -> writeRequest(retire, writer.u64(number));
             case CountUnregistered(long heap) -> writer.u64(heap);
             case BeginSweep(long heap, boolean isUrgent) -> writer.u64(heap).bool(isUrgent);
@@ -569,6 +573,7 @@ public final class ControlCodec {
             case Opcode.ADD_WRITER -> new AddWriter(in.u64(), in.u64());
             case Opcode.REMOVE_WRITER -> new RemoveWriter(in.u64(), in.bool());
             case Opcode.ALLOCATE_AS -> new AllocateAs(in.u64(), in.bool(), (AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
+            case Opcode.AWAIT_MEMORY -> new AwaitMemory((AllocateExtent) readRequest(Opcode.ALLOCATE_EXTENT, in));
             case Opcode.RETIRE_AS -> new RetireAs(in.u64(), (Retire) readRequest(Opcode.RETIRE, in));
             case Opcode.READ_ROSTER -> new ReadRoster(in.u32());
             case Opcode.WRITE_ROSTER -> new WriteRoster(RosterCodec.read(in));
@@ -720,6 +725,7 @@ public final class ControlCodec {
         static final int INTRODUCE = 53;
         static final int CLAIM_NAME = 54;
         static final int LEASE_LOCK = 55;
+        static final int AWAIT_MEMORY = 56;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;

@@ -45,7 +45,7 @@ public enum Feature {
     SIDE_PAIRS(17),
     /// The node keeps a provisional roster, and says whether a name is its own.
     INTRODUCTIONS(18),
-    /// The resident engine takes long entries, long batches, scans, queries without a handle, and calls that wait.
+    /// The resident engine takes long entries, long batches, scans, queries without a handle, and calls that wait, also for memory.
     COMPLETE_CALLS(19),
     /// The node takes a free lock for a client.
     LOCKS(20);

@@ -65,7 +65,7 @@ public interface ResidentMemory {
     /// @throws Declined if the node has no memory at hand, or the caller is no longer admitted
     default void reserve(HeapKind kind, int lengthBytes) {
         if (!tryReserve(kind, lengthBytes)) {
-            throw new Declined("the node has no memory at hand");
+            throw new Declined("the node has no memory at hand", kind, lengthBytes);
         }
     }
 

@@ -352,7 +352,7 @@ final class RecordedControlProtocolTest {
     }
 
     @Test
-    void theMessagesOfLocks() throws MalformedMessageException {
+    void theMessagesOfLocksAndOfTheWaitForMemory() throws MalformedMessageException {
         String one = "0100000000000000";
         String two = "0200000000000000";
         assertRecorded(new ControlMessage.LeaseLock("a", 1, 2, 1, 3, 2),
@@ -360,6 +360,8 @@ final class RecordedControlProtocolTest {
         assertRecorded(new ControlMessage.LockLeased(1, 2, true, new ControlMessage.Granted(1, 2, 1, 3, 3, 3, 3, 2, 1, 3, 2, 1)),
                 "044c9a006d0000000807060504030201" + one + two + "01" + one + two + one + "03000000".repeat(4) + two + one
                         + "03000000" + two + one);
+        assertRecorded(new ControlMessage.AwaitMemory(new ControlMessage.AllocateExtent(1, HeapKind.DATA, 2, 1)),
+                "044c3800290000000807060504030201" + one + "01" + two + one);
         assertThat(Feature.decode(new byte[] {0, 0, 16})).containsExactly(Feature.LOCKS);
     }
 }

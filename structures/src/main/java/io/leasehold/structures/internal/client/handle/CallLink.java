@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.handle;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -38,6 +39,8 @@ public final class CallLink {
     private static final System.Logger LOG = System.getLogger(CallLink.class.getName());
     private static final int OPERATIONS_AFTER_DECLINE = 16;
     private static final int OPERATIONS_AFTER_REFUSAL = 256;
+    /// Others may take the memory that a call has waited for. After so many losses the caller allocates it.
+    private static final int MEMORY_WAITS_MAX = 4;
     /// An update is preceded by a question if the node has not been heard for so long. A writer sends a heartbeat every 250 ms.
     private static final long SILENCE_NANOS_MAX = 750_000_000;
     /// A 0.2.0 node tries an operation for a second, and may wait for memory besides.
@@ -183,6 +186,18 @@ public final class CallLink {
     /// @throws OutcomeUnknownException if they may have taken effect
     public @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
         return route == null ? null : route.call(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY);
+    }
+
+    /// As [#call] for an update. If the engine lacks memory for it, this waits at the node as an allocation would, and calls again.
+    ///
+    /// @throws CapacityException if the node is full; the operations have had no effect
+    public @Nullable ByteBuffer callForMemory(ByteBuffer request) {
+        Route own = Objects.requireNonNull(route);
+        ByteBuffer response = own.respond(request, StructureCalls.UPDATE);
+        for (int waits = 0; waits < MEMORY_WAITS_MAX && own.tryAwaitMemory(response); waits++) {
+            response = own.respond(request, StructureCalls.UPDATE);
+        }
+        return Route.resultsOf(response);
     }
 
     /// As [#newRequest] for an update that a [complete][#isComplete] node may hold back for so long, until it would have an effect.
@@ -341,10 +356,31 @@ public final class CallLink {
         }
 
         @Nullable ByteBuffer call(ByteBuffer request, byte type) {
+            return resultsOf(respond(request, type));
+        }
+
+        static @Nullable ByteBuffer resultsOf(ByteBuffer response) {
+            return statusOf(response) == StructureCalls.DONE ? response.position(1) : null;
+        }
+
+        private static ByteBuffer declined() {
+            return ByteBuffer.allocate(1).put(StructureCalls.DECLINED);
+        }
+
+        /// Returns whether the engine has lacked memory, which the node has now.
+        boolean tryAwaitMemory(ByteBuffer response) {
+            if (statusOf(response) != StructureCalls.DECLINED || response.limit() == 1) {
+                return false;
+            }
+            memory.rootHeap().awaitMemory(response.get(1) != 0 ? HeapKind.INDEX : HeapKind.DATA, response.getInt(2));
+            return true;
+        }
+
+        ByteBuffer respond(ByteBuffer request, byte type) {
             if (type != StructureCalls.QUERY) {
                 memory.prepareUpdate();
                 if (caller.silenceNanos() > SILENCE_NANOS_MAX && !isResponding()) {
-                    return null;
+                    return declined();
                 }
             }
             long number = handle.get();
@@ -352,7 +388,7 @@ public final class CallLink {
             ByteBuffer response = type == StructureCalls.QUERY ? exchange(request) : update(request);
             byte status = statusOf(response);
             if (status == StructureCalls.DONE) {
-                return response.position(1);
+                return response;
             }
             if (status == StructureCalls.IN_DOUBT) {
                 throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
@@ -363,7 +399,7 @@ public final class CallLink {
             if (!isComplete || status == StructureCalls.NO_HANDLE) {
                 backOff();
             }
-            return null;
+            return response;
         }
 
         /// Some way into an outage, or after a pause of this process, an update thus fails without effect instead of being in doubt.
@@ -424,7 +460,7 @@ public final class CallLink {
                 return repeat(request, e);
             } catch (LeaseException _) {
                 backOff();
-                return ByteBuffer.allocate(1).put(StructureCalls.DECLINED);
+                return declined();
             }
         }
 

@@ -50,7 +50,7 @@ public record Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs,
 
     /// For consumers, who wait out any outage.
     static <E> Blocking forElements(EngineRunner<QueueEngine<E>> calls) {
-        return polling(calls, QueueEngine::vacancy, Blocking::watchMaxOfConsumers, Long.MAX_VALUE);
+        return polling(calls, queue -> queue.path().vacancy(), Blocking::watchMaxOfConsumers, Long.MAX_VALUE);
     }
 
     private static Duration watchMaxOfConsumers(QueueEngine<?> queue) {
@@ -64,7 +64,7 @@ public record Blocking(LongSupplier clock, @Nullable Supplier<Backoff> backoffs,
 
     /// For producers, who fail when an outage has lasted for `timeout`.
     static <E> Blocking forRoom(EngineRunner<QueueEngine<E>> calls, Duration timeout) {
-        return polling(calls, QueueEngine::front, _ -> ROOM_WATCH_MAX, Durations.nanos(timeout));
+        return polling(calls, queue -> queue.path().front(), _ -> ROOM_WATCH_MAX, Durations.nanos(timeout));
     }
 
     private static <E> CompletableFuture<?> watch(QueueEngine<E> queue, Function<QueueEngine<E>, Map<Long, Long>> words,

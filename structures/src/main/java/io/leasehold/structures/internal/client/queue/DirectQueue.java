@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
@@ -109,7 +110,7 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
 
         private boolean change(int state) {
             long hold = QueueSlot.hold(state, 1, queue.engine().nextTag());
-            boolean isMine = queue.call(engine -> engine.change(place, hold));
+            boolean isMine = queue.call(engine -> engine.path().change(place, hold));
             place = isMine ? place.heldBy(hold) : place;
             return isMine;
         }
@@ -117,17 +118,17 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
 
     @Override
     public @Nullable E peek() {
-        return calls.call(QueueEngine::peek);
+        return calls.call(queue -> queue.path().peek());
     }
 
     @Override
     public long count() {
-        return calls.call(QueueEngine::count);
+        return calls.call(queue -> queue.path().count());
     }
 
     @Override
     public boolean isEmpty() {
-        return calls.call(QueueEngine::isEmpty);
+        return calls.call(queue -> queue.path().isEmpty());
     }
 
     @Override

@@ -2,6 +2,8 @@ package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Pinned;
+import io.leasehold.structures.internal.client.queue.onesided.QueueScan;
+import io.leasehold.structures.internal.client.queue.onesided.Segments;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayDeque;
 import java.util.NoSuchElementException;

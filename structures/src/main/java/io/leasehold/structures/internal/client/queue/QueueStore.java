@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.value.Stored;

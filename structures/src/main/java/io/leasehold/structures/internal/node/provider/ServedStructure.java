@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.node.provider;
 
+import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.ledger.Purpose;
@@ -144,6 +145,9 @@ final class ServedStructure implements Resident {
         } catch (Declined | BufferUnderflowException e) {
             LOG.log(Level.DEBUG, "the node declined a call on ''{0}'': {1}", memory.name(), e);
             response.bytes().position(start).put(StructureCalls.DECLINED);
+            if (e instanceof Declined declined && declined.lackingBytes() > 0) {
+                response.room(1 + Integer.BYTES).put((byte) (declined.kind() == HeapKind.INDEX ? 1 : 0)).putInt(declined.lackingBytes());
+            }
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.log(e instanceof OutOfMemoryError ? Level.ERROR : Level.DEBUG, "a call on a structure failed", e);
             response.bytes().position(start).put(mayWrite ? StructureCalls.IN_DOUBT : StructureCalls.DECLINED);

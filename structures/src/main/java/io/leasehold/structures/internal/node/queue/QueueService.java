@@ -14,8 +14,8 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
-/// Runs the operations that `QueueCalls` sends, in the node's memory and by the protocol of the one-sided clients. One thread at a time
-/// uses it.
+/// Runs the operations that `CalledQueue` and `ShortCalls` send, in the node's memory and by the protocol of the one-sided clients. One
+/// thread at a time uses it.
 public final class QueueService implements Service {
     /// An operation that loses so many races is left to its client, which can ask for its turn.
     private static final int ATTEMPTS_MAX = 32;

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 /// Root     = 6:u8 [creation]                its response holds the first bytes of the root
 /// creation = 1:u8 depth:u8 header | 2:u8 root | 4:u8 | 5:u8
 /// response = status:u8 results
+/// lack     = isIndex:u8 bytes:u32           follows DECLINED at a complete node, if a block was missing
 /// bytes    = length:u32 byte*
 /// ```
 ///

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The path of a handle that calls. It holds no lease.
 ///
-/// It leaves to another path what the node declines: whatever a node of an earlier release lacks, a value over 16 MiB, the wait for
-/// memory or for a client's split, and the report of an outage, a refusal or damage.
+/// It leaves to another path what the node declines: whatever a node of an earlier release lacks, a value over 16 MiB, the wait for a
+/// client's split, what a batch can still do on a full node, and the report of an outage, a refusal or damage.
 public final class CalledMap<K, V> implements MapPath<K, V> {
     private final MapCalls<K, V> calls;
     private final Codec<V> values;

@@ -10,6 +10,7 @@ import static io.leasehold.structures.internal.protocol.map.MapProtocol.PRESENT;
 import static io.leasehold.structures.internal.protocol.map.MapProtocol.TIME_BYTES;
 
 import com.google.common.primitives.Bytes;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
@@ -26,6 +27,7 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Action;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
@@ -121,7 +123,7 @@ public final class MapCalls<K, V> {
         /// Returns the index of the first change that is left for another call.
         int make() {
             NoInline.repeat(Call::planNext, this);
-            ByteBuffer results = planned == 0 ? null : link.call(encode(), isUpdate);
+            ByteBuffer results = planned == 0 ? null : send(encode());
             if (results == null) {
                 return to;
             }
@@ -137,6 +139,22 @@ public final class MapCalls<K, V> {
                 link.recycle(results);
             }
             return next == plan[0] ? to : next;
+        }
+
+        private @Nullable ByteBuffer send(ByteBuffer request) {
+            if (!isUpdate || !isComplete || context.root().traits().isManaged()) {
+                return link.call(request, isUpdate);
+            }
+            try {
+                return link.callForMemory(request);
+            } catch (CapacityException e) {
+                // The other operations may need no memory, and a conditional one may turn out to need none.
+                ChangeKind kind = changes.get(plan[0]).kind();
+                if (plan[0] < to - 1 || (kind != ChangeKind.SET && kind != ChangeKind.PUT)) {
+                    return null;
+                }
+                throw e;
+            }
         }
 
         private boolean planNext() {

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
@@ -64,7 +64,7 @@ public final class QueueTail {
     }
 
     /// Takes the place at which a call has put elements.
-    void follow(Segments.Place place, long since) {
+    public void follow(Segments.Place place, long since) {
         cursor = new Cursor(place.segment(), since, place.position());
     }
 

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
@@ -46,7 +46,7 @@ final class Leftovers {
     void continueFrom(Leftovers previous) {
         seen = previous.seen;
         windows = previous.windows;
-        searchedNanos -= segments.shape.visibilityNanos();
+        searchedNanos -= segments.shape().visibilityNanos();
     }
 
     /// Elements that may be handed out again, oldest first.
@@ -61,7 +61,7 @@ final class Leftovers {
         }
         try {
             long now = segments.memory.clock().getAsLong();
-            if (due.isEmpty() && (released != releasedThen || now - searchedNanos >= segments.shape.visibilityNanos() / 4)) {
+            if (due.isEmpty() && (released != releasedThen || now - searchedNanos >= segments.shape().visibilityNanos() / 4)) {
                 search(timeout);
                 releasedThen = released;
                 searchedNanos = now;
@@ -143,6 +143,6 @@ final class Leftovers {
     private boolean isSilent(ElementPlace place, long lookedNanos, Map<ElementPlace, Long> noted) {
         Long before = seen.get(place);
         noted.put(place, before != null ? before : segments.memory.clock().getAsLong());
-        return before != null && lookedNanos - before >= segments.shape.visibilityNanos();
+        return before != null && lookedNanos - before >= segments.shape().visibilityNanos();
     }
 }

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;

@@ -1,9 +1,10 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
@@ -65,7 +66,7 @@ final class Taking<E> {
         this.budget = budget;
         this.harvest = harvest;
         layout = segments.layout;
-        claims = segments.shape.isAcknowledged();
+        claims = segments.shape().isAcknowledged();
     }
 
     /// Tries to take the elements `[first, behind)`, which have all been put, and before which all have been taken; one round trip.

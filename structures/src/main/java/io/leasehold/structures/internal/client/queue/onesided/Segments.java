@@ -1,8 +1,9 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.events.StructureEvents;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
@@ -16,11 +17,9 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /// The list of a queue's segments: finding its ends, moving them on, and recycling what lies before `first`. Thread-safe.
 ///
@@ -36,13 +35,11 @@ import java.util.function.Supplier;
 /// restart.
 public final class Segments {
     final Memory memory;
-    /// As it was read last; see [#followSettings].
-    volatile QueueShape shape;
+    private final QueueState state;
     final SegmentLayout layout;
     final Leftovers leftovers;
     private static final Logger LOG = System.getLogger(Segments.class.getName());
     private static final long NEVER = Long.MIN_VALUE;
-    private static final long SETTINGS_NANOS = 1_000_000_000;
 
     /// Whether `head` was moved by this session since the last recycling.
     private volatile boolean isDue;
@@ -50,19 +47,15 @@ public final class Segments {
     /// The segment that was examined last for recycling, and so the one whose claims may block it.
     private volatile long examined;
     private final ReentrantLock recycling = new ReentrantLock();
-    /// See [#nextTag()].
-    private final AtomicLong tags;
     private volatile Place taken = new Place(0, 0);
-    private volatile long settingsNanos;
 
     /// A slot of a segment.
-    record Place(long segment, int position) {
+    public record Place(long segment, int position) {
     }
 
     /// The same list on another memory, with the hints of `previous`.
     Segments(Memory memory, Segments previous) {
-        this(memory, previous.shape, previous.tags);
-        settingsNanos = previous.settingsNanos;
+        this(memory, previous.state);
         isDue = previous.isDue;
         blockedSince = previous.blockedSince;
         examined = previous.examined;
@@ -70,35 +63,23 @@ public final class Segments {
         leftovers.continueFrom(previous.leftovers);
     }
 
-    Segments(Memory memory, QueueShape shape) {
-        this(memory, shape, new AtomicLong(memory.random().nextLong()));
-    }
-
-    private Segments(Memory memory, QueueShape shape, AtomicLong tags) {
-        this.tags = tags;
+    Segments(Memory memory, QueueState state) {
         this.memory = memory;
-        this.shape = shape;
-        layout = new SegmentLayout(shape.slots());
+        this.state = state;
+        layout = new SegmentLayout(shape().slots());
         leftovers = new Leftovers(this);
-        settingsNanos = memory.clock().getAsLong();
     }
 
-    /// Reads the shape again if it is a second old, since another client may have changed the capacity or the visibility.
-    void followSettings(Supplier<QueueShape> stored) {
-        long nowNanos = memory.clock().getAsLong();
-        if (nowNanos - settingsNanos >= SETTINGS_NANOS) {
-            shape = stored.get();
-            settingsNanos = nowNanos;
-        }
+    QueueShape shape() {
+        return state.shape();
     }
 
     int slots() {
-        return shape.slots();
+        return shape().slots();
     }
 
-    /// A number by which a client knows its own changes again. 54 random bits, then counted up: two sessions will not share one.
-    public long nextTag() {
-        return tags.getAndIncrement() & QueueSlot.TAG_MASK;
+    long nextTag() {
+        return state.nextTag();
     }
 
     /// Notes that no element before `position` of `segment` is left to take.
@@ -285,7 +266,7 @@ public final class Segments {
     ///
     /// A failure is logged, not thrown: whoever calls this has an element in hand.
     void recycle(TimeLimit timeout) {
-        boolean isRetryDue = blockedSince != NEVER && memory.clock().getAsLong() - blockedSince >= shape.visibilityNanos() / 4;
+        boolean isRetryDue = blockedSince != NEVER && memory.clock().getAsLong() - blockedSince >= shape().visibilityNanos() / 4;
         if (!isDue && !isRetryDue || !recycling.tryLock()) {
             return;
         }
@@ -328,7 +309,7 @@ public final class Segments {
         SlotPage page = new SlotPage(segment, 0, slots(), access.data(slots));
         long successor = successor(access, segment, next);
         access.next();
-        if (shape.isAcknowledged() && !page.isAllTaken()) {
+        if (shape().isAcknowledged() && !page.isAllTaken()) {
             blockedSince = memory.clock().getAsLong();
             return false;
         }

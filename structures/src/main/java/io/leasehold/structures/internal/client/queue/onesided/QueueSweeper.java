@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.CapacityException;

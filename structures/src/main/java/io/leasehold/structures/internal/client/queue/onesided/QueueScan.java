@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.OutOfBoundsException;
@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.value.Stored;
@@ -48,7 +49,7 @@ public final class QueueScan<E> {
 
     /// Before all elements that wait; one round trip.
     private Segments.Place begin(Access access) {
-        return segments.shape.isAcknowledged()
+        return segments.shape().isAcknowledged()
                 ? new Segments.Place(segments.read(access, segments.root(QueueShape.FIRST_AT)), 0) : segments.firstLeft(access);
     }
 
@@ -95,7 +96,7 @@ public final class QueueScan<E> {
         Counting all = new Counting(null);
         long count = look("counting the elements", all);
         // Either the capacity was lowered, or elements have come and gone during the count. Those before its end waited at one time.
-        return count <= segments.shape.capacity() ? count : look("counting the elements again", new Counting(all.end));
+        return count <= segments.shape().capacity() ? count : look("counting the elements again", new Counting(all.end));
     }
 
     /// Each new lease restarts it, and a long queue needs more leases than outlive one pass. So it goes on where it was, as [#find] does.
@@ -171,8 +172,8 @@ public final class QueueScan<E> {
     }
 
     /// An element that waits, and its place.
-    record Waiting<E>(Stored<E> element, ElementPlace place) {
-        Waiting {
+    public record Waiting<E>(Stored<E> element, ElementPlace place) {
+        public Waiting {
             if (element.value() == null) {
                 throw new IllegalStateException("the codec decoded null");
             }
@@ -180,14 +181,14 @@ public final class QueueScan<E> {
     }
 
     /// Elements that wait, and where to look for more: `null` at the end.
-    record Found<E>(List<Waiting<E>> elements, Segments.@Nullable Place next) {
+    public record Found<E>(List<Waiting<E>> elements, Segments.@Nullable Place next) {
     }
 
     /// The next elements that wait from a place on, which may have been recycled since it was known: then they are the first that
     /// wait. About three round trips.
     ///
     /// @param from in segment 0 for the first time
-    Found<E> find(Segments.Place from, boolean withClaimed) {
+    public Found<E> find(Segments.Place from, boolean withClaimed) {
         return look("iterating", (access, _) -> {
             Segments.Place first = begin(access);
             // An element of the same segment before `from` was returned already, or came back since.
@@ -238,8 +239,8 @@ public final class QueueScan<E> {
     /// Takes the element at `place` out of the queue, from wherever it is.
     ///
     /// @return whether this call did
-    boolean remove(ElementPlace place) {
-        return segments.shape.isAcknowledged() ? change(place, QueueSlot.hold(QueueSlot.TAKEN, 1, segments.nextTag()))
+    public boolean remove(ElementPlace place) {
+        return segments.shape().isAcknowledged() ? change(place, QueueSlot.hold(QueueSlot.TAKEN, 1, segments.nextTag()))
                 : new Removal(segments, place, budget("removing an element")).remove();
     }
 

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
@@ -33,17 +33,11 @@ public final class Room {
         return front;
     }
 
-    /// Notes the first element of a queue that is full, with the word of its slot.
-    void noteFront(Segments.Place first, long hold) {
-        front = Map.of(segments.layout.hold(first.segment(), first.position()), hold, segments.layout.serialAddress(first.segment()),
-                SegmentLayout.serial(first.segment()));
-    }
-
     /// Finds room behind everything before slot `end` of the segment `tail`, all of which has been put.
     ///
     /// @return at most `most`; 0 if the queue was full
     int find(Access access, long tail, int end, int most) {
-        int capacity = segments.shape.capacity();
+        int capacity = segments.shape().capacity();
         if (capacity == QueueOptions.UNBOUNDED) {
             return most;
         }
@@ -73,7 +67,8 @@ public final class Room {
                 BitSet waiting = page.waiting(from);
                 if (count == 0 && !waiting.isEmpty()) {
                     int first = waiting.nextSetBit(0);
-                    noteFront(new Segments.Place(segment, first), page.hold(first));
+                    front = Map.of(segments.layout.hold(segment, first), page.hold(first), segments.layout.serialAddress(segment),
+                            SegmentLayout.serial(segment));
                 }
                 count += waiting.cardinality();
                 from = to;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.path;
 
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import java.util.Objects;

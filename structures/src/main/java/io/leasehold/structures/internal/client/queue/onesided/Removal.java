@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.format.queue.ElementPlace;

@@ -1,6 +1,7 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
@@ -83,7 +84,7 @@ public final class QueueHead<E> {
     }
 
     /// Takes the place at which a call has taken an element, or has found none.
-    void follow(Segments.Place place, long since, boolean isVacant) {
+    public void follow(Segments.Place place, long since, boolean isVacant) {
         Cursor at = Cursor.at(place.segment(), since, place.position());
         calledVacancy = isVacant ? at : Cursor.UNKNOWN;
         cursor = at;
@@ -101,7 +102,7 @@ public final class QueueHead<E> {
         words.put(isAtEnd ? segments.layout.next(at.segment) : segments.layout.run(at.segment, at.position), 0L);
         // Another segment may lie there by the time that the node compares.
         words.put(segments.layout.serialAddress(at.segment), SegmentLayout.serial(at.segment));
-        if (segments.shape.isAcknowledged() && Memory.node(segments.root(0)) == Memory.node(SegmentLayout.address(at.segment))) {
+        if (segments.shape().isAcknowledged() && Memory.node(segments.root(0)) == Memory.node(SegmentLayout.address(at.segment))) {
             words.put(segments.root(QueueShape.RELEASED_AT), released);
         }
         return words;
@@ -122,7 +123,7 @@ public final class QueueHead<E> {
         lock.lock();
         try {
             Operation operation = new Operation(Math.min(most, TAKE_MAX), harvest, budget);
-            if (segments.shape.isAcknowledged()) {
+            if (segments.shape().isAcknowledged()) {
                 operation.takeDue();
             }
             return harvest.isEmpty() && operation.take();
@@ -133,7 +134,7 @@ public final class QueueHead<E> {
     }
 
     /// Claims an element that has come back, if one is known.
-    void takeDue(List<Taken<E>> harvest) {
+    public void takeDue(List<Taken<E>> harvest) {
         memory.requireWritable();
         RetryBudget budget = timeout.budget(memory, "taking an element");
         lock.lock();
@@ -145,7 +146,7 @@ public final class QueueHead<E> {
     }
 
     /// Takes the count of releases that a call has read.
-    void noteReleased(long count) {
+    public void noteReleased(long count) {
         released = count;
     }
 
@@ -202,7 +203,7 @@ public final class QueueHead<E> {
                 }
                 race.end(access);
                 // What was released waits elsewhere.
-                return segments.shape.isAcknowledged() ? harvest.isEmpty() : isEmpty || isVacant();
+                return segments.shape().isAcknowledged() ? harvest.isEmpty() : isEmpty || isVacant();
             } catch (RuntimeException e) {
                 if (harvest.isEmpty() || e instanceof OutcomeUnknownException) {
                     throw e;
@@ -299,11 +300,11 @@ public final class QueueHead<E> {
 
         /// Every READ that can find the queue empty also reads the count of releases, or a released element would be overlooked.
         private int addReleased(Access access) {
-            return segments.shape.isAcknowledged() ? segments.addRead(access, segments.root(QueueShape.RELEASED_AT)) : 0;
+            return segments.shape().isAcknowledged() ? segments.addRead(access, segments.root(QueueShape.RELEASED_AT)) : 0;
         }
 
         private void noteReleased(Access access, int position) {
-            if (segments.shape.isAcknowledged()) {
+            if (segments.shape().isAcknowledged()) {
                 long now = Segments.word(access, position);
                 cameBack |= now != released;
                 released = now;
@@ -321,7 +322,7 @@ public final class QueueHead<E> {
                 }
                 to = Math.min(run + QueueSlot.runCount(page.run(run)), at.position + most);
             }
-            if (segments.shape.isAcknowledged()) {
+            if (segments.shape().isAcknowledged()) {
                 return to;
             }
             if (!at.isSure || page.hold(at.position) != QueueSlot.FREE) {

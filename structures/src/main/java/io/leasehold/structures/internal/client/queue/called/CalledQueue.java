@@ -1,0 +1,224 @@
+package io.leasehold.structures.internal.client.queue.called;
+
+import com.google.common.primitives.Bytes;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.queue.path.QueuePath;
+import io.leasehold.structures.internal.client.queue.path.QueueState;
+import io.leasehold.structures.internal.client.queue.path.Taken;
+import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.protocol.call.QueueProtocol;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The path of a handle that calls a complete node. It holds no lease, and `QueueService` is the other end.
+///
+/// It leaves to another path the claims of acknowledged delivery, and what the node declines: an element over 1 MiB, a segment at another
+/// node, the count of a very long queue, and the report of an outage, a refusal or damage.
+public final class CalledQueue<E> implements QueuePath<E> {
+    /// A request takes no further element after so many bytes.
+    private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
+    /// The node holds the `take` of a busy consumer for about as long as any may be in flight. It cannot tell that a host has failed, so a
+    /// longer wait would hand elements to consumers that are gone.
+    private static final long HOLD_NANOS = 500_000;
+
+    private final Memory memory;
+    private final CallLink link;
+    private final QueueState state;
+    private final Codec<E> codec;
+    private final SegmentLayout layout;
+    private final Supplier<? extends QueuePath<E>> rest;
+    /// A consumer that has found the queue empty only reads until that changes, so an outage leaves no waiting consumer in doubt.
+    private volatile boolean wasEmpty;
+    /// The same holds for a producer that has found it full.
+    private volatile boolean wasFull;
+    /// What to watch, as told by the path that has looked last.
+    private volatile Supplier<Map<Long, Long>> vacancy = Map::of;
+    private volatile Supplier<Map<Long, Long>> front = Map::of;
+
+    /// How a call has ended that puts elements.
+    private enum Put { ADVANCED, FULL, DECLINED }
+
+    /// @param rest makes that other path when it is first needed
+    public CalledQueue(Memory memory, CallLink link, QueueState state, Codec<E> codec, Supplier<? extends QueuePath<E>> rest) {
+        this.memory = memory;
+        this.link = link;
+        this.state = state;
+        this.codec = codec;
+        this.rest = rest;
+        layout = new SegmentLayout(state.shape().slots());
+    }
+
+    /// What has a node create a queue.
+    public static byte[] creationOf(QueueShape shape) {
+        MemorySegment root = MemorySegment.ofArray(new long[QueueShape.ROOT_BYTES / Long.BYTES]);
+        root.set(ValueLayout.JAVA_LONG, QueueShape.FORMAT_AT, QueueShape.FORMAT);
+        shape.encode(root, 0);
+        return Bytes.concat(new byte[] {StructureCalls.QUEUE}, root.toArray(ValueLayout.JAVA_BYTE));
+    }
+
+    /// Takes the next element out of some results.
+    public static <E> Taken<E> decode(Codec<E> codec, ByteBuffer from, @Nullable ElementPlace place) {
+        int length = StructureCalls.skipBytes(from);
+        try {
+            return new Taken<>(ArrayCodec.decode(codec, StructureCalls.arrayOf(from), from.position() - length, length), null, place);
+        } catch (RuntimeException e) {
+            return new Taken<>(null, e, place);
+        }
+    }
+
+    @Override
+    public boolean put(List<E> elements, AtomicInteger published) {
+        Put outcome = wasFull && look(QueueProtocol.FRONT) instanceof ByteBuffer results && isFull(results) ? Put.FULL : Put.ADVANCED;
+        while (outcome == Put.ADVANCED && published.get() < elements.size()) {
+            outcome = link.isReady(true, elements.size() - published.get()) ? putNext(elements, published) : Put.DECLINED;
+        }
+        if (outcome != Put.DECLINED) {
+            return published.get() == elements.size();
+        }
+        front = rest.get()::front;
+        return rest.get().put(elements, published);
+    }
+
+    private Put putNext(List<E> elements, AtomicInteger published) {
+        List<byte[]> encoded = new ArrayList<>();
+        int bytes = 0;
+        for (int i = published.get(); i < elements.size() && encoded.size() < StructureCalls.BATCH_MAX && bytes < FULL_BYTES; i++) {
+            byte[] element = ArrayCodec.view(codec, elements.get(i));
+            if (element.length > QueueProtocol.ELEMENT_BYTES_MAX) {
+                // The one-sided engine checks the lengths of those that it puts together before it puts any.
+                return Put.DECLINED;
+            }
+            encoded.add(element);
+            bytes += element.length;
+        }
+        ByteBuffer request = link.newLongRequest(true, 1 + Short.BYTES + encoded.size() * Integer.BYTES + bytes);
+        request.put(QueueProtocol.PUT_ALL).putShort((short) encoded.size());
+        encoded.forEach(element -> StructureCalls.putBytes(request, element));
+        // In a cluster another node may have room.
+        ByteBuffer results = orBackOff(memory.isSpread() ? link.call(request, true) : link.callForMemory(request));
+        if (results == null) {
+            return Put.DECLINED;
+        }
+        link.recycle(request);
+        int put = results.getShort();
+        published.addAndGet(put);
+        return isFull(results.position(results.position() + QueueProtocol.PLACE_BYTES)) ? Put.FULL : put > 0 ? Put.ADVANCED : Put.DECLINED;
+    }
+
+    /// Takes the front of a full queue from the end of some results, if they have one.
+    private boolean isFull(ByteBuffer results) {
+        boolean isFull = results.hasRemaining();
+        if (isFull) {
+            long segment = results.getLong();
+            front = watching(segment, layout.hold(segment, results.getInt()), results.getLong());
+        }
+        if (wasFull != isFull) {
+            wasFull = isFull;
+        }
+        return isFull;
+    }
+
+    /// Another segment may lie there by the time that the node compares, so the serial number is watched too.
+    private Supplier<Map<Long, Long>> watching(long segment, long address, long word) {
+        return () -> Map.of(address, word, layout.serialAddress(segment), SegmentLayout.serial(segment));
+    }
+
+    /// The node keeps declining while a cluster's queue goes on at another node.
+    private @Nullable ByteBuffer orBackOff(@Nullable ByteBuffer results) {
+        if (results == null && memory.isSpread()) {
+            link.backOff();
+        }
+        return results;
+    }
+
+    @Override
+    public boolean take(int most, long waitNanos, List<Taken<E>> harvest) {
+        ByteBuffer results = state.shape().isAcknowledged() || !link.isReady(true, 1) ? null : orBackOff(askForElements(most, waitNanos));
+        boolean isLast;
+        if (results == null) {
+            vacancy = rest.get()::vacancy;
+            isLast = rest.get().take(most, waitNanos, harvest);
+        } else {
+            isLast = results.get() != QueueProtocol.TAKEN;
+            long segment = results.getLong();
+            int position = results.getInt();
+            vacancy = !isLast ? Map::of
+                    : watching(segment, position >= layout.slots() ? layout.next(segment) : layout.run(segment, position), 0);
+            while (results.hasRemaining()) {
+                harvest.add(decode(codec, results, null));
+            }
+            link.recycle(results);
+        }
+        if (wasEmpty != harvest.isEmpty()) {
+            wasEmpty = harvest.isEmpty();
+        }
+        return isLast;
+    }
+
+    private @Nullable ByteBuffer askForElements(int most, long waitNanos) {
+        boolean probes = wasEmpty;
+        ByteBuffer results = probes ? link.call(CallLink.newRequest(false, 1).put(QueueProtocol.PROBE), false) : null;
+        if (probes && (results == null || results.get(results.position()) == QueueProtocol.EMPTY)) {
+            return results;
+        }
+        boolean holds = !probes && waitNanos > 0;
+        ByteBuffer request = holds ? CallLink.newWait(Math.min(waitNanos, HOLD_NANOS), 2) : CallLink.newRequest(true, 2);
+        request.put(QueueProtocol.TAKE_ALL).put((byte) Math.min(most, QueueSlot.RUN_MAX));
+        return holds ? link.callToWait(request) : link.call(request, true);
+    }
+
+    @Override
+    public boolean change(ElementPlace place, long to) {
+        return rest.get().change(place, to);
+    }
+
+    @Override
+    public long count() {
+        // The node may count an element that was taken meanwhile, and one that was put in its place.
+        long count = look(QueueProtocol.COUNT) instanceof ByteBuffer results ? results.getInt() : Long.MAX_VALUE;
+        return count <= state.shape().capacity() ? count : rest.get().count();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return look(QueueProtocol.FIRST, (byte) 0) instanceof ByteBuffer results ? results.get() == 0 : rest.get().isEmpty();
+    }
+
+    @Override
+    public @Nullable E peek() {
+        ByteBuffer results = look(QueueProtocol.FIRST, (byte) 1);
+        if (results == null) {
+            return rest.get().peek();
+        }
+        return results.get() == 0 ? null : decode(codec, results, null).get();
+    }
+
+    private @Nullable ByteBuffer look(byte... query) {
+        return link.isReady(false, 1) ? link.call(CallLink.newRequest(false, query.length).put(query), false) : null;
+    }
+
+    @Override
+    public Map<Long, Long> vacancy() {
+        return vacancy.get();
+    }
+
+    @Override
+    public Map<Long, Long> front() {
+        return front.get();
+    }
+}

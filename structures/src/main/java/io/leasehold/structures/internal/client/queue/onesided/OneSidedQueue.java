@@ -1,0 +1,128 @@
+package io.leasehold.structures.internal.client.queue.onesided;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.queue.path.QueuePath;
+import io.leasehold.structures.internal.client.queue.path.QueueState;
+import io.leasehold.structures.internal.client.queue.path.Taken;
+import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.format.queue.QueueRoot;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.RunBlocks;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.Sweeper;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/// The path of a handle that uses verbs.
+public final class OneSidedQueue<E> implements QueuePath<E> {
+    private final QueueState state;
+    private final Segments segments;
+    private final RunBlocks<E> blocks;
+    private final FormatUpgrade upgrade;
+    private final TimeLimit timeout;
+    private final Room room;
+    private final QueueTail tail;
+    private final QueueHead<E> head;
+    private final QueueScan<E> scan;
+
+    public OneSidedQueue(Memory memory, QueueState state, Codec<E> codec, TimeLimit timeout) {
+        this(state, new Segments(memory, state), new RunBlocks<>(codec, state.shape().codecId()),
+                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout), timeout);
+    }
+
+    private OneSidedQueue(QueueState state, Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, TimeLimit timeout) {
+        this.state = state;
+        this.segments = segments;
+        this.blocks = blocks;
+        this.upgrade = upgrade;
+        this.timeout = timeout;
+        room = new Room(segments);
+        tail = new QueueTail(segments, room, timeout);
+        head = new QueueHead<>(segments, blocks, timeout);
+        scan = new QueueScan<>(segments, blocks, timeout);
+    }
+
+    /// The same queue on another memory, with the hints of this one.
+    public OneSidedQueue<E> on(Memory memory) {
+        OneSidedQueue<E> next = new OneSidedQueue<>(state, new Segments(memory, segments), blocks, upgrade, timeout);
+        next.tail.continueFrom(tail);
+        next.head.continueFrom(head);
+        return next;
+    }
+
+    public Sweeper sweeper() {
+        return new QueueSweeper(segments, timeout);
+    }
+
+    public QueueScan<E> scan() {
+        return scan;
+    }
+
+    public QueueTail tail() {
+        return tail;
+    }
+
+    public QueueHead<E> head() {
+        return head;
+    }
+
+    @Override
+    public boolean put(List<E> elements, AtomicInteger published) {
+        state.followSettings(() -> QueueRoot.open(segments.memory, "", state.shape(), timeout));
+        Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
+        boolean mayBePut = true;
+        try {
+            tail.put(outgoing);
+            mayBePut = false;
+        } catch (LeaseException e) {
+            mayBePut = e.effect() == LeaseException.Effect.UNKNOWN;
+            throw e;
+        } finally {
+            published.addAndGet(outgoing.published());
+            if (!mayBePut) {
+                outgoing.abandon();
+            }
+        }
+        return outgoing.left() == 0;
+    }
+
+    @Override
+    public boolean take(int most, long waitNanos, List<Taken<E>> harvest) {
+        return head.take(most, harvest);
+    }
+
+    @Override
+    public boolean change(ElementPlace place, long to) {
+        return scan.change(place, to);
+    }
+
+    @Override
+    public long count() {
+        return scan.count();
+    }
+
+    @Override
+    public boolean isEmpty() {
+        return scan.isEmpty();
+    }
+
+    @Override
+    public @Nullable E peek() {
+        return scan.peek();
+    }
+
+    @Override
+    public Map<Long, Long> vacancy() {
+        return head.vacancy();
+    }
+
+    @Override
+    public Map<Long, Long> front() {
+        return room.front();
+    }
+}

@@ -1,0 +1,48 @@
+package io.leasehold.structures.internal.client.queue.path;
+
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Keeps what all attachments and paths of one handle share. Thread-safe.
+public final class QueueState {
+    private static final long SETTINGS_NANOS = 1_000_000_000;
+
+    private final LongSupplier clock;
+    private final AtomicLong tags;
+    private volatile QueueShape shape;
+    private volatile long readNanos;
+
+    public QueueState(QueueShape shape, Pacing pacing) {
+        this.shape = shape;
+        clock = pacing.clock();
+        readNanos = clock.getAsLong();
+        tags = new AtomicLong(pacing.random().nextLong());
+    }
+
+    /// As it was read last.
+    public QueueShape shape() {
+        return shape;
+    }
+
+    public void setShape(QueueShape changed) {
+        shape = changed;
+    }
+
+    /// Reads the shape again if it is a second old, since another client may have changed the capacity or the visibility.
+    public void followSettings(Supplier<QueueShape> stored) {
+        long nowNanos = clock.getAsLong();
+        if (nowNanos - readNanos >= SETTINGS_NANOS) {
+            shape = stored.get();
+            readNanos = nowNanos;
+        }
+    }
+
+    /// A number by which a client knows its own changes again. 54 random bits, then counted up: two sessions will not share one.
+    public long nextTag() {
+        return tags.getAndIncrement() & QueueSlot.TAG_MASK;
+    }
+}
