@@ -67,13 +67,20 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
         return address - firstAddress;
     }
 
-    /// The offset of a range that lies in the heap. Every access gets its offset here.
+    /// The offset of a range that lies in the heap.
     private long checked(long address, long lengthBytes) {
         long offset = address - firstAddress;
-        if (offset % Long.BYTES != 0 || lengthBytes < 0 || residence.find(offset, lengthBytes) == null) {
+        Allocation _ = spaceOf(offset, lengthBytes);
+        return offset;
+    }
+
+    /// Every access lies in a space that this has returned.
+    private Allocation spaceOf(long offset, long lengthBytes) {
+        Allocation space = offset % Long.BYTES != 0 || lengthBytes < 0 ? null : residence.find(offset, lengthBytes);
+        if (space == null) {
             throw new Declined("a pointer leads out of the heap");
         }
-        return offset;
+        return space;
     }
 
     @Override
@@ -132,8 +139,13 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
 
     @Override
     public void gather(long[] addresses, int count) {
+        Allocation space = root;
         for (int i = 0; i < count; i++) {
-            addresses[i] = checked(addresses[i], Long.BYTES);
+            addresses[i] -= firstAddress;
+            // Neighbours tend to lie in one chunk.
+            if (addresses[i] % Long.BYTES != 0 || !space.covers(addresses[i], Long.BYTES)) {
+                space = spaceOf(addresses[i], Long.BYTES);
+            }
         }
         // Only in so short a loop does the processor have many loads in flight.
         for (int i = 0; i < count; i++) {

@@ -8,19 +8,24 @@ import org.jspecify.annotations.Nullable;
 
 /// The root and the chunks that a heap has at one time, for lookups that allocate nothing. Thread-safe, since each hint is checked.
 final class ChunkTable {
-    private static final int HINT_SHIFT = 20;
+    private static final int PAGE_SHIFT_MIN = 12;
+    /// The spaces fill about so many pages, so few of those share a hint.
+    private static final int PAGES = 256;
     private static final int HINTS = 1024;
 
     private final Allocation[] spaces;
     /// Their offsets, and behind those one that no range has.
     private final long[] starts;
-    /// For each mebibyte, the index from which to look for its spaces. Small ones share a mebibyte, and must not replace each other's hint.
+    private final int pageShift;
+    /// For each page, the index from which to look for its spaces. Small ones share a page, and must not replace each other's hint.
     private final int[] hints = new int[HINTS];
 
     ChunkTable(List<Allocation> spaces) {
         this.spaces = spaces.toArray(Allocation[]::new);
         Arrays.sort(this.spaces, Comparator.comparingLong(Allocation::offset));
         starts = LongStream.concat(Arrays.stream(this.spaces).mapToLong(Allocation::offset), LongStream.of(Long.MAX_VALUE)).toArray();
+        long bytes = spaces.stream().mapToLong(Allocation::lengthBytes).sum();
+        pageShift = Math.max(PAGE_SHIFT_MIN, Long.SIZE - Long.numberOfLeadingZeros(bytes / PAGES));
     }
 
     /// The root or chunk that holds all of the range.
@@ -28,11 +33,11 @@ final class ChunkTable {
         if (offset < starts[0] || offset == Long.MAX_VALUE) {
             return null;
         }
-        int place = (int) (offset >>> HINT_SHIFT) & (HINTS - 1);
-        long mebibyte = offset >>> HINT_SHIFT << HINT_SHIFT;
+        int place = (int) (offset >>> pageShift) & (HINTS - 1);
+        long page = offset >>> pageShift << pageShift;
         int at = hints[place];
-        if (starts[at] > offset || starts[at + 1] <= mebibyte) {
-            int found = Arrays.binarySearch(starts, mebibyte);
+        if (starts[at] > offset || starts[at + 1] <= page) {
+            int found = Arrays.binarySearch(starts, page);
             at = found >= 0 ? found : Math.max(0, -found - 2);
             hints[place] = at;
         }

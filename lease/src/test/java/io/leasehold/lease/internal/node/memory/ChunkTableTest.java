@@ -9,7 +9,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class ChunkTableTest {
-    /// Spaces from 64 bytes to 4 GiB share mebibytes and hints.
+    /// Spaces from 64 bytes to 4 GiB share pages and hints.
     @Test
     void itFindsTheSpaceThatHoldsAllOfARange() {
         Random random = new Random(1);
@@ -17,7 +17,7 @@ final class ChunkTableTest {
         for (long offset = 4096; spaces.size() < 200;) {
             long lengthBytes = 64L << random.nextInt(random.nextInt(4) == 0 ? 27 : 12);
             spaces.add(new Allocation(offset, lengthBytes, lengthBytes, new Allocation.Use.Named(1, "space"), null, 1, 0));
-            offset += lengthBytes + 64 * random.nextInt(2);
+            offset += lengthBytes + 64 * random.nextInt(2) + (random.nextInt(20) == 0 ? 1L << 38 : 0);
         }
         ChunkTable table = new ChunkTable(spaces);
 

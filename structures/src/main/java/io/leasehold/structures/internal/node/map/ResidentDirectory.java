@@ -37,6 +37,11 @@ final class ResidentDirectory {
         return memory.word(MapRoot.entryAddress(table, HashBits.suffix(hash, depth)));
     }
 
+    int depth() {
+        long _ = entry(0);
+        return depth;
+    }
+
     /// A client moves the directory out of the root, because that upgrades the format.
     int depthMax() {
         return table == root.depthAddress() ? root.rootDepth() : root.maxDepth();

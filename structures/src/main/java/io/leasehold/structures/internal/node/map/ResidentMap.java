@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// The caller sets a [key][#key], [looks it up][#find], and then tries one change. A change that returns false has lost a race with a
 /// one-sided client, and the caller looks again. Whatever would mean waiting for such a client is [Declined] instead.
 public final class ResidentMap {
+    /// With short entries, so many take about the mebibyte of a core's own cache.
+    private static final int CACHED_SLOTS = 8192;
     /// The engine keeps no copy of a longer block, unless the map is managed.
     private static final int READ_BYTES_MAX = 32 << 10;
     private static final byte[] NO_SOURCE = {};
@@ -491,5 +493,10 @@ public final class ResidentMap {
             resizer = new ResidentResizer(memory, directory, root.shape());
         }
         return resizer;
+    }
+
+    /// Whether [#prefetch] saves more than it costs.
+    public boolean outgrowsCache() {
+        return (long) root.shape().slots() << directory.depth() > CACHED_SLOTS;
     }
 }

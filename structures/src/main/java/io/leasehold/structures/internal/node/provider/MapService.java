@@ -191,7 +191,7 @@ public final class MapService implements Service {
         try {
             for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
                 resultAt = results.bytes().position();
-                if (done % PREFETCHED_MAX == 0 && count - done > 1) {
+                if (done % PREFETCHED_MAX == 0 && count - done > 1 && map.outgrowsCache()) {
                     prefetch(Math.min(PREFETCHED_MAX, count - done));
                 }
                 parseNext();
