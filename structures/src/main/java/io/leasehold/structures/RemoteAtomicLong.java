@@ -14,9 +14,9 @@ import java.util.function.LongUnaryOperator;
 
 /// A `long` in remote memory that any number of clients change atomically. Thread-safe.
 ///
-/// An addition is one fetch-and-add, so it never retries, however many clients count. Values wrap around as Java's do. The handle
-/// reconnects by itself. If a response is lost, a change throws [io.leasehold.lease.OutcomeUnknownException]: it has taken effect once or
-/// not at all. Counters share their names with maps and queues.
+/// An addition is one call or one fetch-and-add, however many clients count. Values wrap around as Java's do. The handle reconnects by
+/// itself. If a response is lost for good, a change throws [io.leasehold.lease.OutcomeUnknownException]: it has taken effect once or not at
+/// all. Counters share their names with maps and queues.
 public final class RemoteAtomicLong implements RemoteStructure {
     private final String name;
     private final Share<Words> store;
@@ -61,7 +61,7 @@ public final class RemoteAtomicLong implements RemoteStructure {
         getAndSet(value);
     }
 
-    /// Sets the value, and returns the old one. It costs a READ and a CAS, since the verbs have no swap.
+    /// Sets the value, and returns the old one. It costs one call, or a READ and a CAS, since the verbs have no swap.
     public long getAndSet(long value) {
         return store.get().trySwap(0, value).orElseGet(() -> getAndUpdate(_ -> value));
     }
