@@ -14,7 +14,6 @@ import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
-import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -248,9 +247,7 @@ public final class Session implements AutoCloseable {
     /// @param known the lock, if the caller has opened it; otherwise the node creates a missing one
     /// @hidden
     @InternalApi
-    @SuppressWarnings("exports")
-    public Optional<LockCells.Taken> takeFreeLock(String name, @Nullable NamedMemory known, Duration term, Duration life,
-            long clientMicros) {
+    public Optional<TakenLock> takeFreeLock(String name, @Nullable NamedMemory known, Duration term, Duration life, long clientMicros) {
         try (Hold hold = nodes.only("take a lock").resumable().hold()) {
             return Acquisition.takeFreeLock(hold.core(), name, known, term, life, clientMicros);
         }

@@ -3,7 +3,6 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.MemoryNode;

@@ -2,8 +2,6 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.entry;
-import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;

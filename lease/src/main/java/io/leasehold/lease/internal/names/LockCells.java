@@ -1,8 +1,6 @@
 package io.leasehold.lease.internal.names;
 
 import com.google.common.math.LongMath;
-import io.leasehold.lease.Lease;
-import io.leasehold.lease.NamedMemory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -12,13 +10,6 @@ public final class LockCells {
     public static final int CELL_BYTES = ReservedNames.LOCK_BYTES / 2;
     /// A client raises a token by so much without the consent of the node's clock.
     private static final long STEP_MICROS = TimeUnit.SECONDS.toMicros(1);
-
-    /// A lock that the node has taken for a client.
-    ///
-    /// @param lease on its first cell
-    /// @param hasPeers whether the node knew of a cluster then
-    public record Taken(NamedMemory memory, Lease lease, long token, boolean hasPeers) {
-    }
 
     private LockCells() {
     }

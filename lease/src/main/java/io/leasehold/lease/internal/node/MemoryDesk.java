@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.node;
 
-
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;

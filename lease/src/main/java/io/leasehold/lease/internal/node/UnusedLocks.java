@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.node;
 
-
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.time.TimerQueue;

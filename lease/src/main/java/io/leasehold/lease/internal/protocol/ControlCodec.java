@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.protocol;
 
-
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;

@@ -14,6 +14,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.TakenLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import java.time.Duration;
@@ -34,7 +35,7 @@ final class LockDeskTest {
     @AutoClose
     private final Session session = Session.connect(node.address(), SessionOptions.defaults());
 
-    private Optional<LockCells.Taken> take(NamedMemory known, long clientMicros) {
+    private Optional<TakenLock> take(NamedMemory known, long clientMicros) {
         return session.takeFreeLock(NAME, known, TERM, TERM, clientMicros);
     }
 
@@ -44,7 +45,7 @@ final class LockDeskTest {
             assertThat(lease.fetchAndAdd(0, 0)).isEqualTo(5);
             assertThat(lease.fetchAndAdd(Long.BYTES, 0)).isEqualTo(ReservedNames.LOCK_MARK);
         }
-        LockCells.Taken behind = take(null, Long.MIN_VALUE).orElseThrow();
+        TakenLock behind = take(null, Long.MIN_VALUE).orElseThrow();
         behind.lease().close();
         assertThat(behind.token()).isEqualTo(6);
         assertThat(take(null, Long.MAX_VALUE).orElseThrow().token()).isBetween(7L, System.currentTimeMillis() * 1000);

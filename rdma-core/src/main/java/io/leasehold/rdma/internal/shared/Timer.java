@@ -1,6 +1,5 @@
 package io.leasehold.rdma.internal.shared;
 
-
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.NavigableSet;

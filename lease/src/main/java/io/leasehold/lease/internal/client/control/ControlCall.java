@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.client.control;
 
-
 import com.google.common.collect.Lists;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;

@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.node.memory;
 
-
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import java.lang.foreign.MemorySegment;

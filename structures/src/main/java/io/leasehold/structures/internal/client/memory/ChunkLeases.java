@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.client.memory;
 
-
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;

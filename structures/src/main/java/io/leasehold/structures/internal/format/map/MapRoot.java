@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.format.map;
 
-
 import com.google.common.collect.ImmutableMap;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.memory.Access;

@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.node.provider;
 
-
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.NoInline;

@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.client.map.partitioned;
 
-
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;

@@ -12,7 +12,6 @@ import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
-import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.value.Stored;
