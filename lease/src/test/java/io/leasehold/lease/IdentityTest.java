@@ -160,7 +160,7 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0xfc, 6);
+        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0xfc, 0x16);
         assertThat(Feature.decode(new byte[0])).isEmpty();
         assertThat(Feature.decode(new byte[] {0, 0, -32})).isEmpty();
         assertThat(Feature.decode(new byte[] {1, 0, -32})).containsExactly(Feature.IDENTITY);

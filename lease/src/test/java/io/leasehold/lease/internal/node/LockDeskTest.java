@@ -14,7 +14,6 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.lease.TakenLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import java.time.Duration;
@@ -35,7 +34,7 @@ final class LockDeskTest {
     @AutoClose
     private final Session session = Session.connect(node.address(), SessionOptions.defaults());
 
-    private Optional<TakenLock> take(NamedMemory known, long clientMicros) {
+    private Optional<Session.TakenLock> take(NamedMemory known, long clientMicros) {
         return session.takeFreeLock(NAME, known, TERM, TERM, clientMicros);
     }
 
@@ -45,7 +44,7 @@ final class LockDeskTest {
             assertThat(lease.fetchAndAdd(0, 0)).isEqualTo(5);
             assertThat(lease.fetchAndAdd(Long.BYTES, 0)).isEqualTo(ReservedNames.LOCK_MARK);
         }
-        TakenLock behind = take(null, Long.MIN_VALUE).orElseThrow();
+        Session.TakenLock behind = take(null, Long.MIN_VALUE).orElseThrow();
         behind.lease().close();
         assertThat(behind.token()).isEqualTo(6);
         assertThat(take(null, Long.MAX_VALUE).orElseThrow().token()).isBetween(7L, System.currentTimeMillis() * 1000);

@@ -173,7 +173,7 @@ final class ControlCodecProperties {
         List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
                 .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(79);
+        assertThat(all).hasSize(82);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 

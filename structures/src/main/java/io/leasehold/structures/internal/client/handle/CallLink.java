@@ -210,6 +210,11 @@ public final class CallLink {
         return Objects.requireNonNull(route).call(request, StructureCalls.WAIT);
     }
 
+    /// Throws what an update would if the principal may not write, before a query that stands in for one.
+    public void prepareUpdate() {
+        Objects.requireNonNull(route).memory.prepareUpdate();
+    }
+
     /// Has the node open a handle for a required link, in place of [#isReady], and returns whether there is one.
     public boolean open() {
         return Objects.requireNonNull(route).openNow(true);

@@ -42,9 +42,7 @@ public final class CalledQueue<E> implements QueuePath<E> {
     private final Codec<E> codec;
     private final SegmentLayout layout;
     private final Supplier<? extends QueuePath<E>> rest;
-    /// A consumer that has found the queue empty only reads until that changes, so an outage leaves no waiting consumer in doubt.
-    private volatile boolean wasEmpty;
-    /// The same holds for a producer that has found it full.
+    /// A producer that has found the queue full only reads until that changes, so an outage leaves no waiting producer in doubt.
     private volatile boolean wasFull;
     /// What to watch, as told by the path that has looked last.
     private volatile Supplier<Map<Long, Long>> vacancy = Map::of;
@@ -164,14 +162,14 @@ public final class CalledQueue<E> implements QueuePath<E> {
             }
             link.recycle(results);
         }
-        if (wasEmpty != harvest.isEmpty()) {
-            wasEmpty = harvest.isEmpty();
-        }
+        state.noteTake(!harvest.isEmpty());
         return isLast;
     }
 
+    /// A consumer only reads until it has seen an element, so an outage leaves no waiting consumer in doubt.
     private @Nullable ByteBuffer askForElements(int most, long waitNanos) {
-        boolean probes = wasEmpty;
+        link.prepareUpdate();
+        boolean probes = !state.hadElement();
         ByteBuffer results = probes ? link.call(CallLink.newRequest(false, 1).put(QueueProtocol.PROBE), false) : null;
         if (probes && (results == null || results.get(results.position()) == QueueProtocol.EMPTY)) {
             return results;

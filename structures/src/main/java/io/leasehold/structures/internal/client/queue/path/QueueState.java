@@ -15,6 +15,7 @@ public final class QueueState {
     private final AtomicLong tags;
     private volatile QueueShape shape;
     private volatile long readNanos;
+    private volatile boolean hadElement;
 
     public QueueState(QueueShape shape, Pacing pacing) {
         this.shape = shape;
@@ -38,6 +39,17 @@ public final class QueueState {
         if (nowNanos - readNanos >= SETTINGS_NANOS) {
             shape = stored.get();
             readNanos = nowNanos;
+        }
+    }
+
+    /// Whether the last attempt to take has got an element.
+    public boolean hadElement() {
+        return hadElement;
+    }
+
+    public void noteTake(boolean hasElement) {
+        if (hadElement != hasElement) {
+            hadElement = hasElement;
         }
     }
 
