@@ -20,8 +20,6 @@ import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
-import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,6 +36,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -47,7 +46,6 @@ import org.jspecify.annotations.Nullable;
 /// Appends the requests for one group while this node leads it. It has one entry in flight, and the next takes all requests that have come
 /// meanwhile, so they share its syncs. Thread-safe.
 public final class Proposer {
-    private static final System.Logger LOG = System.getLogger(Proposer.class.getName());
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(1);
     private static final long CLOCK_POLL_NANOS = 1_000_000;
     /// A log that is ahead of the wall clocks gets an entry so often while a timer runs.
@@ -61,7 +59,7 @@ public final class Proposer {
     private static final long FORGETTING_MICROS = 1_000_000;
 
     private final int group;
-    private final RaftServer server;
+    private final RaftServer.Division division;
     private final DivisionInfo role;
     private final Replica replica;
     private final GroupContext node;
@@ -101,10 +99,10 @@ public final class Proposer {
         }
     }
 
-    Proposer(int group, RaftServer server, DivisionInfo role, Replica replica, GroupContext node) {
+    Proposer(int group, RaftServer.Division division, Replica replica, GroupContext node) {
         this.group = group;
-        this.server = server;
-        this.role = role;
+        this.division = division;
+        role = division.getInfo();
         this.replica = replica;
         this.node = node;
         gate = new LeaderLease(replica, node.clock());
@@ -451,31 +449,26 @@ public final class Proposer {
                         : items);
         byte[] bytes = entry.encode();
         replica.snapshots().throttle(bytes.length);
-        RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(server.getId())
+        RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(division.getId())
                 .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
                 .setMessage(new Replica.Proposed(entry, UnsafeByteOperations.unsafeWrap(bytes))).build();
-        try {
-            List<NodeAnswer> answers = server.submitClientRequest(request).getMessage() instanceof Replica.Applied applied ? applied.take()
-                    : List.of();
-            if (!answers.isEmpty() && entry.authorityMillis() > 0) {
-                gate.grant(term, proposedNanos, entry.authorityMillis());
-            }
-            if (!answers.isEmpty() && namesTerm) {
-                namedTerm = term;
-                return answers.subList(1, answers.size());
-            }
-            return answers;
-        } catch (IOException e) {
-            LOG.log(Level.DEBUG, () -> "group " + group + " did not commit an entry", e);
-            return List.of();
+        List<NodeAnswer> answers = Submission.submit(division, request, term).map(RaftClientReply::getMessage).orElse(null)
+                instanceof Replica.Applied applied ? applied.take() : List.of();
+        if (!answers.isEmpty() && entry.authorityMillis() > 0) {
+            gate.grant(term, proposedNanos, entry.authorityMillis());
         }
+        if (!answers.isEmpty() && namesTerm) {
+            namedTerm = term;
+            return answers.subList(1, answers.size());
+        }
+        return answers;
     }
 
     private void refuse(List<Pending> requests) {
         requests.forEach(pending -> pending.complete(redirect()));
     }
 
-    /// Takes no more requests. The thread ends when Ratis has answered for the entry in flight.
+    /// Takes no more requests. The thread ends with the entry in flight.
     void close() {
         isClosed = true;
         // An interrupt would close the log's file if the thread were reading that.

@@ -25,7 +25,7 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
     /// @param hasForgotten whether this node has deleted an earlier replica of the group
     static RunningReplica start(int group, RaftServer.Division division, Path root, boolean hasForgotten, Peers peers, GroupContext node) {
         Replica replica = (Replica) division.getStateMachine();
-        Proposer proposer = new Proposer(group, division.getRaftServer(), division.getInfo(), replica, node);
+        Proposer proposer = new Proposer(group, division, replica, node);
         Scrubber scrubber = new Scrubber(GroupFiles.of(root, group), replica.promises().watermark(), replica.snapshots());
         proposer.start();
         return new RunningReplica(group, division, proposer, new RaftRpcHandler(group, division, replica, hasForgotten, node), scrubber,

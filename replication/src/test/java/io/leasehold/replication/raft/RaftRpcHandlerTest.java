@@ -25,17 +25,20 @@ import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -55,6 +58,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.apache.ratis.util.ResourceSemaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -354,6 +358,47 @@ final class RaftRpcHandlerTest {
                         .setTermIndex(TermIndex.valueOf(1, 9).toProto()).setDone(isLast)
                         .addFileChunks(FileChunkProto.newBuilder().setFilename("sm/snapshot.1_9").setDone(isLast)
                                 .setData(ByteString.copyFromUtf8("rotten")).setFileDigest(ByteString.copyFrom(new byte[16]))));
+    }
+
+    /// A leader that steps down first closes its limit of requests. Ratis then drops the request of an entry that it applies just then.
+    @Test
+    void aProposalThatRatisHasDroppedEndsWithTheLeadership() throws Exception {
+        disk.countDown();
+        int own = GROUP + 1;
+        groups.ensure(own, FOUNDERS.subList(0, 1));
+        RunningReplica running = groups.listening(own);
+        Await.until(LONG, "it leads", running.division().getInfo()::isLeaderReady);
+        long last = running.division().getRaftLog().getNextIndex();
+        CountDownLatch sync = new CountDownLatch(1);
+        CodeInjectionForTesting.put(LOG_THREAD, (_, _, _) -> Uninterruptibles.awaitUninterruptibly(sync, LONG));
+        CompletableFuture<Response> response = running.proposer().propose(Command.repeatable(0, new Operation.Count()), null, 0);
+        Object leader = ((AtomicReference<?>) fieldOf(running.division(), "role", "leaderState")).get();
+        Await.until(LONG, "Ratis has the request",
+                () -> !((Map<?, ?>) fieldOf(leader, "pendingRequests", "pendingRequests", "map")).isEmpty());
+
+        ((ResourceSemaphore.Group) fieldOf(leader, "pendingRequests", "pendingRequests", "resource")).close();
+        sync.countDown();
+        Await.until(LONG, "it has applied the entry", () -> running.division().getInfo().getLastAppliedIndex() >= last);
+        assertThat(response).isNotDone();
+        groups.receive(own, new Request.Raft(Transport.APPEND, AppendEntriesRequestProto.newBuilder().setLeaderTerm(9)
+                .setServerRequest(from(1).toBuilder().setRaftGroupId(RaftGroupIdProto.newBuilder().setId(Names.group(own).toByteString())))
+                .build().toByteArray())).join();
+
+        assertThat(response).succeedsWithin(LONG).extracting(Response::answer).isInstanceOf(NodeAnswer.Unsure.class);
+    }
+
+    private static Object fieldOf(Object root, String... path) {
+        Object owner = root;
+        try {
+            for (String name : path) {
+                Field field = owner.getClass().getDeclaredField(name);
+                field.setAccessible(true);
+                owner = field.get(owner);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Ratis has changed", e);
+        }
+        return owner;
     }
 
     /// Otherwise a witness would take the member for one that was put back in time.
