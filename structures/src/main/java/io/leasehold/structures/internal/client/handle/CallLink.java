@@ -13,7 +13,6 @@ import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.Pool;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.RetryDeadline;
@@ -55,15 +54,6 @@ public final class CallLink {
     private final boolean isRequired;
     /// `null` if the attachment makes no calls.
     private final @Nullable Route route;
-
-    private static final class Lane {
-        final int number;
-        long sequence;
-
-        Lane(int number) {
-            this.number = number;
-        }
-    }
 
     /// Creates a link; it does not ask the node.
     ///
@@ -287,9 +277,7 @@ public final class CallLink {
         /// The node's number for the handle; 0 for none.
         final AtomicLong handle = new AtomicLong();
         final Semaphore opening = new Semaphore(1);
-        final Pool<Lane> freeLanes = new Pool<>(StructureCalls.LANES);
-        final Semaphore lanesLeft = new Semaphore(StructureCalls.LANES);
-        final AtomicInteger lanes = new AtomicInteger();
+        final CallLanes lanes = new CallLanes();
         /// When the node has last responded to the question whether it runs, by the memory's clock.
         volatile long probedNanos;
 
@@ -425,31 +413,11 @@ public final class CallLink {
         }
 
         private ByteBuffer update(ByteBuffer request) {
-            lanesLeft.acquireUninterruptibly();
-            Lane lane = takeLane();
+            CallLanes.Lane lane = lanes.take();
             try {
-                return exchange(request.put((byte) lane.number).putLong(++lane.sequence));
+                return exchange(lane.stamp(request));
             } finally {
-                while (!freeLanes.give(lane)) {
-                    // There is a place for each lane, but others have moved during the search.
-                    Thread.onSpinWait();
-                }
-                lanesLeft.release();
-            }
-        }
-
-        /// The caller's permit stands for a lane that is free or not made yet, which a search may miss while others move.
-        private Lane takeLane() {
-            while (true) {
-                Lane free = freeLanes.take();
-                if (free != null) {
-                    return free;
-                }
-                int number = lanes.getAndUpdate(count -> Math.min(StructureCalls.LANES, count + 1));
-                if (number < StructureCalls.LANES) {
-                    return new Lane(number);
-                }
-                Thread.onSpinWait();
+                lanes.give(lane);
             }
         }
 

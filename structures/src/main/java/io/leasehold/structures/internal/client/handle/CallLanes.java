@@ -1,0 +1,53 @@
+package io.leasehold.structures.internal.client.handle;
+
+import io.leasehold.structures.internal.memory.Pool;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Gives each update of a handle a lane of [StructureCalls] for as long as it is in flight. Thread-safe.
+final class CallLanes {
+    private final Pool<Lane> free = new Pool<>(StructureCalls.LANES);
+    private final Semaphore left = new Semaphore(StructureCalls.LANES);
+    private final AtomicInteger made = new AtomicInteger();
+
+    static final class Lane {
+        private final int number;
+        private long sequence;
+
+        private Lane(int number) {
+            this.number = number;
+        }
+
+        /// Appends the lane and the number of its next update.
+        ByteBuffer stamp(ByteBuffer request) {
+            return request.put((byte) number).putLong(++sequence);
+        }
+    }
+
+    /// Waits for a lane; [#give] must follow.
+    Lane take() {
+        left.acquireUninterruptibly();
+        // The permit stands for a lane that is free or not made yet, which a search may miss while others move.
+        while (true) {
+            Lane found = free.take();
+            if (found != null) {
+                return found;
+            }
+            int number = made.getAndUpdate(count -> Math.min(StructureCalls.LANES, count + 1));
+            if (number < StructureCalls.LANES) {
+                return new Lane(number);
+            }
+            Thread.onSpinWait();
+        }
+    }
+
+    void give(Lane lane) {
+        while (!free.give(lane)) {
+            // There is a place for each lane, but others have moved during the search.
+            Thread.onSpinWait();
+        }
+        left.release();
+    }
+}
