@@ -174,7 +174,7 @@ final class Acquisition {
     }
 
     /// See [Session#takeFreeLock].
-    static Optional<Session.TakenLock> takeFreeLock(SessionCore core, String name, @Nullable NamedMemory known, Duration term,
+    static Optional<Lease.OfLock> takeFreeLock(SessionCore core, String name, @Nullable NamedMemory known, Duration term,
             Duration life, long clientMicros) {
         TargetIdentity identity = known == null ? null : TargetIdentity.of(known);
         if (!core.offers(Feature.LOCKS) || (identity != null && identity.epoch() != core.epoch())) {
@@ -193,7 +193,7 @@ final class Acquisition {
         LockLeased reply = core.expect(call, LockLeased.class);
         NamedMemory memory = known != null ? known : new TargetIdentity(AccessPolicy.Kind.NAMED, name, core.epoch(), reply.allocation(),
                 new Extent(core.address(reply.granted().offset()), ReservedNames.LOCK_BYTES)).handle(name, false);
-        return Optional.of(new Session.TakenLock(memory, granted(core, reply.granted(), request), reply.token(), reply.hasPeers()));
+        return Optional.of(new Lease.OfLock(memory, granted(core, reply.granted(), request), reply.token(), reply.hasPeers()));
     }
 
     /// Asks for `request` as an upgrade of `base`.

@@ -242,21 +242,12 @@ public final class Session implements AutoCloseable {
         return new NodeNames(nodes.only("claim")).claim(kind, name, isForCluster);
     }
 
-    /// A lock that the node has taken for a client.
-    ///
-    /// @param lease on its first cell
-    /// @param hasPeers whether the node knew of a cluster then
-    /// @hidden
-    @InternalApi
-    public record TakenLock(NamedMemory memory, Lease lease, long token, boolean hasPeers) {
-    }
-
     /// Has the session's one node take a lock, unless a client holds or awaits that, or the node is of an earlier release.
     ///
     /// @param known the lock, if the caller has opened it; otherwise the node creates a missing one
     /// @hidden
     @InternalApi
-    public Optional<TakenLock> takeFreeLock(String name, @Nullable NamedMemory known, Duration term, Duration life, long clientMicros) {
+    public Optional<Lease.OfLock> takeFreeLock(String name, @Nullable NamedMemory known, Duration term, Duration life, long clientMicros) {
         try (Hold hold = nodes.only("take a lock").resumable().hold()) {
             return Acquisition.takeFreeLock(hold.core(), name, known, term, life, clientMicros);
         }

@@ -409,8 +409,7 @@ public final class ControlCodec {
             case ReadPeers(int from) -> writer.u32(from);
             case Introduce(List<Listing> listings) -> RosterCodec.write(listings, writer);
             case ClaimName claim -> writer.bool(claim.kind() == Kind.HEAP).text(claim.name(), NAME_BYTES_MAX).bool(claim.isForCluster());
-            case LeaseLock lock -> writer.text(lock.name(), NAME_BYTES_MAX).u64(lock.allocation()).u64(lock.clientMicros())
-                    .u64(lock.unitNanos()).u32(lock.units()).u64(lock.maxLifeNanos());
+            case LeaseLock lock -> writeLock(lock, writer);
             case Seal(long heap, long seal, boolean isNew) -> writer.u64(heap).u64(seal).bool(isNew);
             case Unseal(long heap, long seal) -> writer.u64(heap).u64(seal);
             case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
@@ -425,6 +424,11 @@ public final class ControlCodec {
             case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
                 writer.u64(lease).u32(access).u8(WireCode.of(mode)).u64(term).u64(patience);
         }
+    }
+
+    private static void writeLock(LeaseLock lock, MessageWriter writer) {
+        writer.text(lock.name(), NAME_BYTES_MAX).u64(lock.allocation()).u64(lock.clientMicros()).u64(lock.unitNanos()).u32(lock.units())
+                .u64(lock.maxLifeNanos());
     }
 
     private static void writeAcquire(Acquire acquire, MessageWriter writer) {

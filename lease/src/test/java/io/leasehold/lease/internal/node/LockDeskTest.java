@@ -34,7 +34,7 @@ final class LockDeskTest {
     @AutoClose
     private final Session session = Session.connect(node.address(), SessionOptions.defaults());
 
-    private Optional<Session.TakenLock> take(NamedMemory known, long clientMicros) {
+    private Optional<Lease.OfLock> take(NamedMemory known, long clientMicros) {
         return session.takeFreeLock(NAME, known, TERM, TERM, clientMicros);
     }
 
@@ -44,7 +44,7 @@ final class LockDeskTest {
             assertThat(lease.fetchAndAdd(0, 0)).isEqualTo(5);
             assertThat(lease.fetchAndAdd(Long.BYTES, 0)).isEqualTo(ReservedNames.LOCK_MARK);
         }
-        Session.TakenLock behind = take(null, Long.MIN_VALUE).orElseThrow();
+        Lease.OfLock behind = take(null, Long.MIN_VALUE).orElseThrow();
         behind.lease().close();
         assertThat(behind.token()).isEqualTo(6);
         assertThat(take(null, Long.MAX_VALUE).orElseThrow().token()).isBetween(7L, System.currentTimeMillis() * 1000);

@@ -31,6 +31,8 @@ public final class FormatUpgrade {
         requireFor(memory, valueBytes, () -> false);
     }
 
+    /// The same for a handle that calls.
+    ///
     /// @param swapsByCall has the node change the first word, and returns whether it has
     public void requireFor(Memory memory, int valueBytes, BooleanSupplier swapsByCall) {
         if (valueBytes > RELEASED_VALUE_BYTES_MAX && !tryUpgrade(memory, swapsByCall)) {

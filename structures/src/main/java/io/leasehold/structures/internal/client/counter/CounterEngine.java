@@ -37,7 +37,8 @@ public record CounterEngine(Memory memory, CallLink link, String description, Ti
     }
 
     private long openFormat() {
-        if (link.root().open(() -> new byte[] {StructureCalls.COUNTER}) instanceof MemorySegment root) {
+        MemorySegment root = link.root().open(() -> new byte[] {StructureCalls.COUNTER});
+        if (root != null) {
             return root.get(LittleEndian.LONG, 0);
         }
         long format = read(0);

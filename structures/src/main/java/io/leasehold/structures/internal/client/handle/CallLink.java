@@ -76,7 +76,7 @@ public final class CallLink {
         route = caller != null && (isRequired || isForced() || caller.hasStream()) ? new Route((LeasedMemory) memory, caller) : null;
     }
 
-    private static @Nullable ResidentCaller callerOf(Memory memory) {
+    static @Nullable ResidentCaller callerOf(Memory memory) {
         return memory instanceof LeasedMemory leased ? leased.caller() : null;
     }
 

@@ -31,8 +31,9 @@ public final class RootCalls {
     }
 
     public static RootCalls of(Memory memory, AccessPath path) {
-        return memory instanceof LeasedMemory leased && leased.caller() instanceof ResidentCaller caller && caller.isComplete()
-                && CallLink.isChosen(path, caller) ? new RootCalls(leased, caller) : NONE;
+        ResidentCaller caller = path == AccessPath.ONE_SIDED ? null : CallLink.callerOf(memory);
+        return caller != null && caller.isComplete() && CallLink.isChosen(path, caller) ? new RootCalls((LeasedMemory) memory, caller)
+                : NONE;
     }
 
     /// The first [StructureCalls#ROOT_BYTES_MAX] of a finished root.
@@ -49,8 +50,8 @@ public final class RootCalls {
 
     /// Returns whether the map is now of a later format than that of 0.1.0.
     public boolean tryUpgradeMap() {
-        return call(new byte[] {StructureCalls.UPGRADE_MAP}) instanceof MemorySegment root
-                && root.get(LittleEndian.LONG, 0) != MapRoot.MAGIC;
+        MemorySegment root = call(new byte[] {StructureCalls.UPGRADE_MAP});
+        return root != null && root.get(LittleEndian.LONG, 0) != MapRoot.MAGIC;
     }
 
     private static @Nullable MemorySegment finished(@Nullable MemorySegment root) {

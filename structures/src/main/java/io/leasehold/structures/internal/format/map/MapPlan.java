@@ -13,6 +13,8 @@ import java.math.RoundingMode;
 /// @param depth of the first subtables
 /// @param rootBytes how much of the root the map takes
 public record MapPlan(MemorySegment header, SubtableShape shape, int depth, long rootBytes) {
+    /// Plans a map in `memory`.
+    ///
     /// @throws IllegalArgumentException if the root of `memory` is too short for a map
     public static MapPlan of(Memory memory, MapOptions options, String keyCodec, String valueCodec, NewMap fresh) {
         if (memory.rootBytes() < MapRoot.bytes(0)) {

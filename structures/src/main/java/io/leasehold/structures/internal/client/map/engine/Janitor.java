@@ -90,7 +90,8 @@ public final class Janitor {
     }
 
     private long word(long address) {
-        if (map.link().root().read() instanceof MemorySegment header) {
+        MemorySegment header = map.link().root().read();
+        if (header != null) {
             return header.get(LittleEndian.LONG, address - memory.root());
         }
         try (Access access = memory.access()) {

@@ -133,8 +133,9 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         if (stated.equals(CacheSettings.NONE)) {
             return;
         }
-        MapTraits found = link.root().read() instanceof MemorySegment header ? MapTraits.read(header) : MapRoot.open(context.memory(),
-                context.options(), context.codecs().keys().name(), context.codecs().values().name(), NewMap.DEFAULT).traits();
+        MemorySegment header = link.root().read();
+        MapTraits found = header != null ? MapTraits.read(header) : MapRoot.open(context.memory(), context.options(),
+                context.codecs().keys().name(), context.codecs().values().name(), NewMap.DEFAULT).traits();
         RetryBudget budget = context.budget("changing the settings");
         try {
             for (int changes = 0; !stated.applyTo(found).equals(found); changes++) {

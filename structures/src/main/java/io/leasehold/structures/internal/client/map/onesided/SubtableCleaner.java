@@ -40,6 +40,8 @@ public final class SubtableCleaner {
         confirms = context.options().protection() == Protection.BLOCK;
     }
 
+    /// Cleans the subtable of `suffix`.
+    ///
     /// @throws StaleAccess if it has to start over
     public Expired clean(long suffix, RetryBudget budget) {
         long removed = 0;

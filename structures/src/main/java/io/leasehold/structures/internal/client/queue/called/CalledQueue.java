@@ -81,7 +81,8 @@ public final class CalledQueue<E> implements QueuePath<E> {
 
     @Override
     public boolean put(List<E> elements, AtomicInteger published) {
-        Put outcome = wasFull && look(QueueProtocol.FRONT) instanceof ByteBuffer results && isFull(results) ? Put.FULL : Put.ADVANCED;
+        ByteBuffer results = wasFull ? look(QueueProtocol.FRONT) : null;
+        Put outcome = results != null && isFull(results) ? Put.FULL : Put.ADVANCED;
         while (outcome == Put.ADVANCED && published.get() < elements.size()) {
             outcome = link.isReady(true, elements.size() - published.get()) ? putNext(elements, published) : Put.DECLINED;
         }
@@ -187,14 +188,16 @@ public final class CalledQueue<E> implements QueuePath<E> {
 
     @Override
     public long count() {
+        ByteBuffer results = look(QueueProtocol.COUNT);
         // The node may count an element that was taken meanwhile, and one that was put in its place.
-        long count = look(QueueProtocol.COUNT) instanceof ByteBuffer results ? results.getInt() : Long.MAX_VALUE;
+        long count = results != null ? results.getInt() : Long.MAX_VALUE;
         return count <= state.shape().capacity() ? count : rest.get().count();
     }
 
     @Override
     public boolean isEmpty() {
-        return look(QueueProtocol.FIRST, (byte) 0) instanceof ByteBuffer results ? results.get() == 0 : rest.get().isEmpty();
+        ByteBuffer results = look(QueueProtocol.FIRST, (byte) 0);
+        return results != null ? results.get() == 0 : rest.get().isEmpty();
     }
 
     @Override
