@@ -170,6 +170,28 @@ final class CompleteCallsTest implements RunSeed.Reported {
         assertThat(maps.getFirst()).isEqualTo(Map.of("a", 600, "b", 300));
     }
 
+    /// The steps of a function then use verbs, whose buffers the next step fills again.
+    @Test
+    void aFunctionLosesNoUpdateWhileTheNodeTakesNoCalls() {
+        Leasehold client = connect(Link.TCP);
+        // The node keeps 64 handles of a session.
+        List<RemoteHashMap<String, Integer>> maps = IntStream.rangeClosed(0, 64)
+                .mapToObj(i -> client.map("map", Codec.UTF_8, Codec.INT).timeout(LONG.plusSeconds(i)).open()).toList();
+        Await.until(LONG, "the last handle uses verbs", () -> {
+            maps.forEach(map -> map.set("key", 1));
+            return grants() > 0;
+        });
+
+        for (int round = 0; round < 3; round++) {
+            maps.getLast().set("key", 1);
+            maps.getLast().compute("key", (_, count) -> {
+                maps.getFirst().replace("key", 1, 10);
+                return count + 1;
+            });
+            assertThat(maps.getFirst().get("key")).isEqualTo(11);
+        }
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"CALLS", "ONE_SIDED"})
     void aBatchBeginsNoWriteBehindThe64OfAFailure(AccessPath path) {

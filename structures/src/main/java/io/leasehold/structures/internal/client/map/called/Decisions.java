@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -94,7 +95,8 @@ public final class Decisions<K, V> {
             found = null;
             isEndingLoad = false;
             return next(Change.contains(values, bytes -> {
-                found = bytes;
+                // The buffer serves the next step too.
+                found = MemorySegment.ofArray(bytes.toArray(ValueLayout.JAVA_BYTE));
                 return true;
             }));
         }

@@ -104,7 +104,6 @@ public final class MapCalls<K, V> {
         private int planned;
         private int bytes;
         private boolean isUpdate;
-        private boolean mayKeepBytes;
         /// The place of the next operation in the plan.
         private int at;
         private @Nullable RuntimeException failure;
@@ -135,9 +134,7 @@ public final class MapCalls<K, V> {
             if (failure != null) {
                 throw failure;
             }
-            if (!mayKeepBytes) {
-                link.recycle(results);
-            }
+            link.recycle(results);
             return next == plan[0] ? to : next;
         }
 
@@ -164,7 +161,6 @@ public final class MapCalls<K, V> {
                 plan[planned++] = next;
                 bytes += more;
                 isUpdate |= change.writes();
-                mayKeepBytes |= change.isConditional();
                 if (change.lifeNanos() > 0 && change.kind().hasValue()) {
                     // The handle's janitor has to know, also if the response is lost.
                     context.expiry().note();
