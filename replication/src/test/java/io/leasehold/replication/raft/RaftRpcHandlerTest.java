@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -367,17 +368,21 @@ final class RaftRpcHandlerTest {
         int own = GROUP + 1;
         groups.ensure(own, FOUNDERS.subList(0, 1));
         RunningReplica running = groups.listening(own);
-        Await.until(LONG, "it leads", running.division().getInfo()::isLeaderReady);
+        Await.until(LONG, "it leads", () -> running.proposer().logMicros().isPresent());
         long last = running.division().getRaftLog().getNextIndex();
-        CountDownLatch sync = new CountDownLatch(1);
-        CodeInjectionForTesting.put(LOG_THREAD, (_, _, _) -> Uninterruptibles.awaitUninterruptibly(sync, LONG));
-        CompletableFuture<Response> response = running.proposer().propose(Command.repeatable(0, new Operation.Count()), null, 0);
-        Object leader = ((AtomicReference<?>) fieldOf(running.division(), "role", "leaderState")).get();
-        Await.until(LONG, "Ratis has the request",
-                () -> !((Map<?, ?>) fieldOf(leader, "pendingRequests", "pendingRequests", "map")).isEmpty());
+        Object requests = fieldOf(((AtomicReference<?>) fieldOf(running.division(), "role", "leaderState")).get(), "pendingRequests",
+                "pendingRequests");
+        ReentrantLock applying = (ReentrantLock) fieldOf(running.replica(), "lock");
 
-        ((ResourceSemaphore.Group) fieldOf(leader, "pendingRequests", "pendingRequests", "resource")).close();
-        sync.countDown();
+        CompletableFuture<Response> response;
+        applying.lock();
+        try {
+            response = running.proposer().propose(Command.repeatable(0, new Operation.Count()), null, 0);
+            Await.until(LONG, "Ratis has the request", () -> !((Map<?, ?>) fieldOf(requests, "map")).isEmpty());
+            ((ResourceSemaphore.Group) fieldOf(requests, "resource")).close();
+        } finally {
+            applying.unlock();
+        }
         Await.until(LONG, "it has applied the entry", () -> running.division().getInfo().getLastAppliedIndex() >= last);
         assertThat(response).isNotDone();
         groups.receive(own, new Request.Raft(Transport.APPEND, AppendEntriesRequestProto.newBuilder().setLeaderTerm(9)
