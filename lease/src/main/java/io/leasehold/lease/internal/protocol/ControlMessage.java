@@ -415,12 +415,12 @@ public sealed interface ControlMessage {
         }
     }
 
-    /// Waits as long as the allocation would, and fails as that would, but allocates nothing. The node's engine takes the memory instead.
-    record AwaitMemory(AllocateExtent wanted) implements Request {
-    }
-
     /// Response to [LeaseLock].
     record LockLeased(long allocation, long token, boolean hasPeers, Granted granted) implements Reply {
+    }
+
+    /// Waits as long as the allocation would, and fails as that would, but allocates nothing. The node's engine takes the memory instead.
+    record AwaitMemory(AllocateExtent wanted) implements Request {
     }
 
     /// Makes a heap read-only for all sessions, for a short time.
