@@ -2,23 +2,62 @@ package io.leasehold.lease.internal.resident;
 
 import io.leasehold.lease.HeapKind;
 
-/// Ends an operation of a resident engine that has not taken effect. Its client then runs it one-sidedly, and so waits, makes room or
-/// reports the damage. It has no stack trace, since a client can cause any number of them.
+/// Ends an operation of a resident engine that has not taken effect. Its [Reason] tells the client how to go on. It has no stack trace,
+/// since a client can cause any number of them.
 public final class Declined extends RuntimeException {
     private static final long serialVersionUID = 1;
 
+    /// Why an operation has not run.
+    public enum Reason {
+        /// The engine cannot do it, so the client runs it one-sidedly.
+        UNABLE,
+        /// The engine lacks a block.
+        NO_MEMORY,
+        /// Another client is in the way, so a later call may succeed.
+        BUSY,
+        /// The structure's memory does not hold what it should.
+        DAMAGED,
+        /// The structure is as large as it was created to become.
+        FULL,
+        /// The structure can grow only in a later format, which the client has to ask for.
+        OUTGROWN
+    }
+
+    private final Reason reason;
     private final HeapKind kind;
     private final int lackingBytes;
 
-    public Declined(String reason) {
-        this(reason, HeapKind.DATA, 0);
+    /// For [Reason#UNABLE].
+    public Declined(String message) {
+        this(Reason.UNABLE, message);
+    }
+
+    public Declined(Reason reason, String message) {
+        this(reason, message, HeapKind.DATA, 0);
     }
 
     /// For an operation that has lacked a block.
-    Declined(String reason, HeapKind kind, int lackingBytes) {
-        super(reason, null, false, false);
+    Declined(String message, HeapKind kind, int lackingBytes) {
+        this(Reason.NO_MEMORY, message, kind, lackingBytes);
+    }
+
+    private Declined(Reason reason, String message, HeapKind kind, int lackingBytes) {
+        super(message, null, false, false);
+        this.reason = reason;
         this.kind = kind;
         this.lackingBytes = lackingBytes;
+    }
+
+    public static Declined busy(String message) {
+        return new Declined(Reason.BUSY, message);
+    }
+
+    public static Declined damaged(String message) {
+        return new Declined(Reason.DAMAGED, message);
+    }
+
+    public Reason reason() {
+        return reason;
     }
 
     public HeapKind kind() {

@@ -117,13 +117,13 @@ record KeyService(ResidentMap map, ManagedMap managed) {
                 return;
             }
         }
-        throw new Declined("a client keeps moving the entry");
+        throw Declined.busy("a client keeps moving the entry");
     }
 
     private void findNothing(long token) {
         BlockBuffer stored = managed.find(false);
         if (stored != null && isLive(stored) && !managed.tryRemove(stored)) {
-            throw new Declined("a client is moving the entry");
+            throw Declined.busy("a client is moving the entry");
         }
         managed.claims.noteFruitless(token);
         managed.claims.end(map.hash());

@@ -196,7 +196,7 @@ public final class ManagedMap {
                 return true;
             }
         }
-        throw new Declined("a client keeps moving the entry");
+        throw Declined.busy("a client keeps moving the entry");
     }
 
     boolean isPast(long expiry) {
@@ -428,7 +428,7 @@ public final class ManagedMap {
                 return true;
             }
         }
-        throw new Declined("a client keeps moving the entry");
+        throw Declined.busy("a client keeps moving the entry");
     }
 
     /// Removes the entries of one subtable that have expired.

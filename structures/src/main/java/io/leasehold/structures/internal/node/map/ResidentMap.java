@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// Takes the steps of an operation on one key, in the node's memory. They allocate nothing on the Java heap. Not thread-safe.
 ///
 /// The caller sets a [key][#key], [looks it up][#find], and then tries one change. A change that returns false has lost a race with a
-/// one-sided client, and the caller looks again. Whatever would mean waiting for such a client is [Declined] instead.
+/// one-sided client, and the caller looks again. Whatever would mean waiting for such a client is [Declined] instead, and what
+/// a dead one has left undone is finished.
 public final class ResidentMap {
     /// With short entries, so many take about the mebibyte of a core's own cache.
     private static final int CACHED_SLOTS = 8192;
@@ -217,7 +218,7 @@ public final class ResidentMap {
         if (found.isWhole()) {
             found.putValue(into);
         } else if (!found.readValue(memory, SlotWord.address(word), into)) {
-            throw new Declined("a block is damaged");
+            throw Declined.damaged("a block is not intact");
         }
     }
 
@@ -250,7 +251,7 @@ public final class ResidentMap {
         subtable = MapRoot.entrySubtable(directory.entry(hash));
         for (int hops = 0; !readPair(); hops++) {
             if (hops == HashBits.DEPTH_MAX || pair.state(hash) != BucketPair.State.MOVED) {
-                throw new Declined("the directory leads to no subtable of the key");
+                throw Declined.damaged("the directory leads to no subtable of the key");
             }
             subtable = HeaderWord.next(pair.movedHeader(), hash, root.shape().bytes());
         }
@@ -295,8 +296,10 @@ public final class ResidentMap {
         }
         boolean isValueLeft = units == SlotWord.LARGE && readsLongValues && found.valueBytes() > 0;
         if (units == SlotWord.LARGE && readsValue) {
-            if (!found.hasLengths()
-                    || (isValueLeft ? found.valueBytes() > StructureCalls.VALUE_BYTES_MAX : found.blockBytes() > readBytesMax)) {
+            if (!found.hasLengths()) {
+                throw Declined.damaged("a block has impossible lengths");
+            }
+            if (isValueLeft ? found.valueBytes() > StructureCalls.VALUE_BYTES_MAX : found.blockBytes() > readBytesMax) {
                 throw new Declined("the value is too long for a call");
             }
             if (!isValueLeft) {
@@ -305,7 +308,7 @@ public final class ResidentMap {
         }
         if (!found.isKeyIntact() || found.firstWord() != firstWord || SlotWord.unitsOf(found.blockBytes()) != units
                 || (readsValue && !isValueLeft && !found.isValueIntact())) {
-            throw new Declined("a block is damaged");
+            throw Declined.damaged("a block is not intact");
         }
         return keyBytes == ANY_KEY || found.hasKey(source, keyAt, keyBytes);
     }
@@ -316,7 +319,9 @@ public final class ResidentMap {
     }
 
     private boolean tryReplace() {
-        requireThawed(word);
+        if (!isThawed(word)) {
+            return false;
+        }
         long block = writeBlock();
         long replaced = word;
         long fresh = SlotWord.replace(word, HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()), block / Memory.GRANULE);
@@ -329,10 +334,12 @@ public final class ResidentMap {
         return true;
     }
 
-    private static void requireThawed(long slot) {
+    /// A frozen slot never thaws, so this moves its subtable on for the caller's next look.
+    private boolean isThawed(long slot) {
         if (SlotWord.isFrozen(slot)) {
-            throw new Declined("a client is replacing the subtable");
+            resizer().finish(hash);
         }
+        return !SlotWord.isFrozen(slot);
     }
 
     private long writeBlock() {
@@ -348,7 +355,9 @@ public final class ResidentMap {
             resizer().split(hash);
             return false;
         }
-        requireThawed(pair.word(empty));
+        if (!isThawed(pair.word(empty))) {
+            return false;
+        }
         long slot = pair.address(empty);
         long block = writeBlock();
         long claim = SlotWord.claim(pair.word(empty), HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()),
@@ -383,8 +392,7 @@ public final class ResidentMap {
         if (index == NONE) {
             return true;
         }
-        requireThawed(word);
-        if (!remove(pair.address(index), word)) {
+        if (!isThawed(word) || !remove(pair.address(index), word)) {
             return false;
         }
         word = 0;
@@ -430,7 +438,7 @@ public final class ResidentMap {
                 }
                 found.read(memory, SlotWord.address(candidate), SlotWord.units(candidate) * Memory.GRANULE);
                 if (!found.isKeyIntact() || found.firstWord() != firstWord || !found.isValueIntact()) {
-                    throw new Declined("a block is damaged");
+                    throw Declined.damaged("a block is not intact");
                 }
                 action.accept(found);
             }

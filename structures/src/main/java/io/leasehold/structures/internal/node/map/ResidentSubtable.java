@@ -21,6 +21,8 @@ final class ResidentSubtable {
     long address;
     int depth;
     long suffix;
+    /// Where a bucket says that the keys have moved; 0 if none does.
+    long movedHeader;
 
     ResidentSubtable(ResidentMemory memory, ResidentDirectory directory, SubtableShape shape) {
         this.memory = memory;
@@ -29,18 +31,41 @@ final class ResidentSubtable {
         hashes = new long[shape.words()];
     }
 
-    /// Reads the subtable that the directory has for `hash`, and declines if its keys have moved.
+    /// Reads the subtable that has the keys with `hash`. What a header leads to is complete, even while other headers are not written yet.
     void read(long hash) {
+        readListed(hash);
+        for (int hops = 0; movedHeader != 0; hops++) {
+            if (hops == HashBits.DEPTH_MAX) {
+                throw Declined.damaged("the headers lead to no subtable of the key");
+            }
+            readAt(HeaderWord.next(movedHeader, hash, bytes()), HeaderWord.nextDepth(movedHeader), hash);
+        }
+    }
+
+    /// Reads the subtable that the directory has for `hash`, even if its keys have moved.
+    void readListed(long hash) {
         long entry = directory.entry(hash);
-        address = MapRoot.entrySubtable(entry);
-        depth = Math.min(MapRoot.entryDepth(entry) & 0xff, HashBits.DEPTH_MAX);
+        readAt(MapRoot.entrySubtable(entry), MapRoot.entryDepth(entry) & 0xff, hash);
+    }
+
+    private void readAt(long subtable, int statedDepth, long hash) {
+        address = subtable;
+        depth = Math.min(statedDepth, HashBits.DEPTH_MAX);
         suffix = HashBits.suffix(hash, depth);
         memory.read(address, words, 0, words.length);
+        movedHeader = 0;
         for (int i = 0; i < words.length; i += SubtableShape.BUCKET_WORDS) {
-            if (words[i] != HeaderWord.live(depth, suffix)) {
-                throw new Declined("a client is replacing the subtable");
+            if (HeaderWord.isMoved(words[i]) && Math.abs(HeaderWord.nextDepth(words[i]) - depth) <= 1) {
+                movedHeader = words[i];
+            } else if (words[i] != HeaderWord.live(depth, suffix)) {
+                throw Declined.damaged("a bucket has the header of another subtable");
             }
         }
+    }
+
+    /// Whether a client or the engine has begun to replace it.
+    boolean hasBegun() {
+        return movedHeader != 0 || SubtableShape.hasFrozenSlot(words);
     }
 
     boolean isEntry(int index) {
@@ -55,15 +80,9 @@ final class ResidentSubtable {
         return words.length * Long.BYTES;
     }
 
-    /// Declines unless the engine is as free to replace the subtable as a client with an exclusive lease would be.
-    void requireReplaceable() {
-        if (memory.isLocked(address, bytes())) {
-            throw new Declined("a client holds the subtable");
-        }
-        if (SubtableShape.hasFrozenSlot(words)) {
-            throw new Declined("a client has begun to replace the subtable");
-        }
-        directory.requireSettled(address, depth, suffix);
+    /// See [ResidentDirectory#stray].
+    long stray() {
+        return directory.stray(address, depth, suffix);
     }
 
     /// Freezes all slots, after which [#words] holds them as they stay.
@@ -71,7 +90,7 @@ final class ResidentSubtable {
         for (int i = 0; i < words.length; i++) {
             for (int attempts = 0; !SubtableShape.isHeader(i) && !SlotWord.isFrozen(words[i]); attempts++) {
                 if (attempts == FREEZE_ATTEMPTS_MAX) {
-                    throw new Declined("a slot keeps changing");
+                    throw Declined.busy("a slot keeps changing");
                 }
                 long frozen = SlotWord.freeze(words[i]);
                 words[i] = memory.compareAndSet(addressOf(i), words[i], frozen) ? frozen : memory.word(addressOf(i));
@@ -91,7 +110,7 @@ final class ResidentSubtable {
     long hash(int index) {
         long hash = hashes[index];
         if (HashBits.fingerprint(hash) != SlotWord.fingerprint(words[index]) || HashBits.suffix(hash, depth) != suffix) {
-            throw new Declined("a slot leads to an entry of another subtable");
+            throw Declined.damaged("a slot leads to an entry of another subtable");
         }
         return hash;
     }
@@ -103,7 +122,7 @@ final class ResidentSubtable {
     }
 
     void flipAndRetire(long header) {
-        directory.flip(depth, suffix, header);
+        directory.flip(address, depth, suffix, header);
         memory.retire(address, bytes());
     }
 }

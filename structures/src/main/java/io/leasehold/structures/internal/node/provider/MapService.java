@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs the operations that `MapCalls` sends on a [ResidentMap], and reads their keys and values where they have arrived. One thread at a
 /// time uses it.
 public final class MapService implements Service {
-    /// An operation that loses so many races, or needs so many splits, is left to its client.
+    /// An operation that loses so many races, or needs so many splits, has to be called again.
     private static final int ATTEMPTS_MAX = 48;
     /// The operations behind so many bytes of results are not run.
     private static final int RESULTS_BYTES_MAX = 256 << 10;
@@ -195,7 +195,7 @@ public final class MapService implements Service {
                 }
                 parseNext();
                 if (!NoInline.test(managed == null ? MapService::tryRun : MapService::tryRunManaged, this)) {
-                    throw new Declined("other clients keep changing the entry");
+                    throw Declined.busy("other clients keep changing the entry");
                 }
             }
         } catch (Declined e) {
@@ -267,12 +267,15 @@ public final class MapService implements Service {
             map.value(source, valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
         }
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-            if (kind.hasValue()) {
+            if (kind == ChangeKind.SET || kind == ChangeKind.PUT) {
                 map.reserve();
             }
             BlockBuffer entry = live(map.find(kind.readsValue()));
             Action action = report(entry);
-            if (action == Action.KEEP || (action == Action.WRITE ? map.tryStore() : map.tryRemove())) {
+            if (action == Action.WRITE && !map.hasMemory()) {
+                // A conditional write asks only now, so that it needs no memory if it keeps the entry.
+                map.reserve();
+            } else if (action == Action.KEEP || (action == Action.WRITE ? map.tryStore() : map.tryRemove())) {
                 if (!isBatch) {
                     reportAddress(action == Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry));
                 }
