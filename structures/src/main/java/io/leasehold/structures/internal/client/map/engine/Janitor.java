@@ -172,8 +172,12 @@ public final class Janitor {
 
     /// Makes a round due, unless a client has set the due time before.
     void announce() {
-        if (!isAnnounced()) {
-            long _ = inRole(role -> role.tryChange(root().janitorDueAddress(), 0, context.expiry().now() | 1) ? 0 : NOT_NOW);
+        RetryBudget budget = context.budget("announcing entries that expire");
+        ToLongFunction<Role> swap = role -> role.tryChange(root().janitorDueAddress(), 0, context.expiry().now() | 1) ? 0 : NOT_NOW;
+        // The node refuses the swap while a client has the role by a lease, and that client may have died before it set the time.
+        for (int pauses = 0; !isAnnounced() && inRole(swap) == NOT_NOW; pauses++) {
+            budget.retry("waiting for the role", null);
+            RetryBudget.pauseForRival(memory, pauses);
         }
     }
 
