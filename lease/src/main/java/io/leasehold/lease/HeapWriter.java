@@ -3,6 +3,8 @@ package io.leasehold.lease;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.rdma.internal.shared.InternalApi;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// A client's registration as a writer of a heap, which lets a [HeapSweep] tell garbage from blocks that are merely not linked yet.
 ///
@@ -12,7 +14,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 ///
 /// At a node that does not [offer upkeep][Session#offersUpkeep()], a writer registers nothing. Thread-safe.
 public final class HeapWriter implements AutoCloseable {
-    private final SessionHold hold;
+    private final AtomicReference<SessionHold> hold;
     private final SessionCore core;
     private final long heapId;
     private final long number;
@@ -23,8 +25,9 @@ public final class HeapWriter implements AutoCloseable {
     private volatile boolean isClean = true;
 
     HeapWriter(RemoteHeap heap, Runnable onRecall) {
-        hold = heap.keepConnected();
-        core = hold.core();
+        SessionHold first = heap.keepConnected();
+        hold = new AtomicReference<>(first);
+        core = first.core();
         this.onRecall = onRecall;
         heapId = heap.identity().id();
         number = core.offersUpkeep() ? core.notices().newWriter() : 0;
@@ -37,6 +40,14 @@ public final class HeapWriter implements AutoCloseable {
         return heap;
     }
 
+    /// Lets the session go idle until [#register()], for an owner that keeps it connected itself and may never close this writer.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know this standard tag.
+    public void holdOnlyOnceRegistered() {
+        hold.get().close();
+    }
+
     /// Whether [#register()] has succeeded, or is not needed.
     public boolean isRegistered() {
         return isRegistered;
@@ -47,6 +58,7 @@ public final class HeapWriter implements AutoCloseable {
     /// @throws AccessDeniedException if the node's policy refuses WRITE
     public void register() {
         if (number != 0) {
+            hold.getAndSet(heap.keepConnected()).close();
             wasSent = true;
             core.notices().addWriter(number, onRecall);
             heap.call("register a writer", new AddWriter(heapId, number), Done.class);
@@ -70,6 +82,6 @@ public final class HeapWriter implements AutoCloseable {
         if (wasSent) {
             core.notices().removeWriter(number, isClean);
         }
-        hold.close();
+        hold.get().close();
     }
 }

@@ -170,26 +170,35 @@ final class CompleteCallsTest implements RunSeed.Reported {
         assertThat(maps.getFirst()).isEqualTo(Map.of("a", 600, "b", 300));
     }
 
-    /// The steps of a function then use verbs, whose buffers the next step fills again.
+    /// The steps of such a function use verbs, whose buffers the next step fills again.
     @Test
-    void aFunctionLosesNoUpdateWhileTheNodeTakesNoCalls() {
-        Leasehold client = connect(Link.TCP);
-        // The node keeps 64 handles of a session.
-        List<RemoteHashMap<String, Integer>> maps = IntStream.rangeClosed(0, 64)
-                .mapToObj(i -> client.map("map", Codec.UTF_8, Codec.INT).timeout(LONG.plusSeconds(i)).open()).toList();
-        Await.until(LONG, "the last handle uses verbs", () -> {
-            maps.forEach(map -> map.set("key", 1));
-            return grants() > 0;
+    void aFunctionLosesNoUpdateOfAValueThatIsTooLongForACall() {
+        var map = map(Link.SHARED_MEMORY, AccessPath.AUTOMATIC, Codec.BYTES);
+        map.set("key", new byte[StructureCalls.VALUE_BYTES_MAX + 1]);
+
+        map.compute("key", (_, value) -> {
+            byte first = value[0];
+            if (first == 0) {
+                byte[] other = value.clone();
+                other[0] = 10;
+                map.set("key", other);
+            }
+            return new byte[] {(byte) (first + 1)};
         });
 
-        for (int round = 0; round < 3; round++) {
-            maps.getLast().set("key", 1);
-            maps.getLast().compute("key", (_, count) -> {
-                maps.getFirst().replace("key", 1, 10);
-                return count + 1;
-            });
-            assertThat(maps.getFirst().get("key")).isEqualTo(11);
-        }
+        assertThat(map.get("key")).containsExactly(11);
+    }
+
+    @Test
+    void aSessionCallsWithMoreHandlesThanTheNodeKeeps() {
+        Leasehold client = connect(Link.TCP);
+        List<RemoteHashMap<String, Integer>> maps = IntStream.rangeClosed(0, 64)
+                .mapToObj(i -> client.map("map", Codec.UTF_8, Codec.INT).timeout(LONG.plusSeconds(i)).open()).toList();
+
+        IntStream.range(0, 3).forEach(_ -> maps.forEach(map -> map.merge("key", 1, Integer::sum)));
+
+        assertThat(maps.getFirst().get("key")).isEqualTo(3 * maps.size());
+        assertThat(grants()).isZero();
     }
 
     @ParameterizedTest

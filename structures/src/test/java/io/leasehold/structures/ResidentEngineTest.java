@@ -14,10 +14,12 @@ import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.internal.format.map.SlotWord;
+import io.leasehold.structures.internal.protocol.call.Declines;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.testkit.Await;
 import java.lang.management.ManagementFactory;
@@ -184,7 +186,8 @@ public final class ResidentEngineTest {
 
         rights = Set.of(AccessRight.READ);
         node.reload();
-        assertThat(client.set()).as("a write without the right").containsExactly(StructureCalls.DECLINED);
+        assertThat(Declines.read(ByteBuffer.wrap(client.set())).reason()).as("a write without the right")
+                .isEqualTo(Declined.Reason.REFUSED);
         assertThat(client.caller.visit(_ -> true)).as("a visit without the right").isFalse();
 
         rights = EnumSet.allOf(AccessRight.class);

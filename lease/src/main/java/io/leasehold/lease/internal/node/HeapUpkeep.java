@@ -1,5 +1,7 @@
 package io.leasehold.lease.internal.node;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.HeapUsers;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
@@ -58,6 +60,8 @@ final class HeapUpkeep {
     private final LongSupplier clock;
     private final long smallBytes;
     private final Map<UUID, Map<Long, Writer>> writers = new HashMap<>();
+    /// Has a heap once for each session that changes it by calls. The engine holds nothing between two calls, so no sweep waits for those.
+    private final Multiset<NodeHeap> called = HashMultiset.create();
     private final Map<NodeHeap, Sweep> sweeps = new HashMap<>();
     private final Map<NodeHeap, Long> sweptNanos = new HashMap<>();
     /// Heaps that a writer has left since their last sweep.
@@ -116,6 +120,20 @@ final class HeapUpkeep {
         }
     }
 
+    void countCallingWriter(NodeHeap heap, boolean hasBegun) {
+        if (hasBegun) {
+            called.add(heap);
+            // Only a heap that has had a registered writer gets upkeep.
+            heap.users().removeWriter(heap.users().addWriter(), true);
+        } else if (called.remove(heap) && heaps.containsKey(heap.id())) {
+            changed.add(heap);
+        }
+    }
+
+    private boolean hasWriters(NodeHeap heap) {
+        return heap.users().hasWriters() || called.contains(heap);
+    }
+
     /// A sweep may have freed what a closed writer still believes to be its own.
     void requireWriter(NodeSession session, long number, long heap) throws RefusedException {
         Writer writer = writers.getOrDefault(session.id, Map.of()).get(number);
@@ -166,7 +184,7 @@ final class HeapUpkeep {
         List<Range> sparse = List.of();
         if (isShort) {
             sparse = heap.drain(SPARSE_WHEN_SHORT, 0, ControlCodec.RANGES_MAX);
-        } else if (!heap.users().hasWriters()) {
+        } else if (!hasWriters(heap)) {
             sparse = heap.drain(SPARSE_WHEN_IDLE, heap.chunkBytes() / IDLE_GAIN_PART, ControlCodec.RANGES_MAX);
         }
         sweeps.put(heap, new Sweep(++lastSweep, session.id, hasGarbage, hasGarbage || !sparse.isEmpty(), clock.getAsLong()));
@@ -287,7 +305,7 @@ final class HeapUpkeep {
             return false;
         }
         // A heap without writers may have had no room to compact into at its last sweep, while its quarantine was full.
-        boolean mayShrink = users.hasWriters() ? shortage.concerns(heap)
+        boolean mayShrink = hasWriters(heap) ? shortage.concerns(heap)
                 : changed.contains(heap) || (shortage.concerns(heap) && heap.isCompactable(SPARSE_WHEN_SHORT));
         return running != null || users.hasGarbage() || (mayShrink && heap.chunkBytes() >= smallBytes);
     }

@@ -131,6 +131,11 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         return caches;
     }
 
+    @Override
+    public void countCallingWriter(NodeHeap heap, boolean hasBegun) {
+        upkeep.countCallingWriter(heap, hasBegun);
+    }
+
     HeapUpkeep upkeep() {
         return upkeep;
     }

@@ -20,7 +20,9 @@ public final class Declined extends RuntimeException {
         /// The structure is as large as it was created to become.
         FULL,
         /// The structure can grow only in a later format, which the client has to ask for.
-        OUTGROWN
+        OUTGROWN,
+        /// The caller may not write, or the heap is sealed for a move.
+        REFUSED
     }
 
     private final Reason reason;
@@ -37,7 +39,7 @@ public final class Declined extends RuntimeException {
     }
 
     /// For an operation that has lacked a block.
-    Declined(String message, HeapKind kind, int lackingBytes) {
+    public Declined(String message, HeapKind kind, int lackingBytes) {
         this(Reason.NO_MEMORY, message, kind, lackingBytes);
     }
 

@@ -32,13 +32,16 @@ public interface Resident {
         /// moved the positions of both buffers then.
         boolean tryRead(ByteBuffer request, GrowingBuffer response);
 
+        /// Whether a request asks for a change. It moves no position.
+        boolean writes(ByteBuffer request);
+
         /// How long a request is willing to wait until it [is ready][#isReady]; 0 for most. Any thread may ask. It moves no position.
         long holdNanos(ByteBuffer request);
 
         /// Whether serving such a request now would get it further than waiting. It changes nothing, and does not throw.
         boolean isReady(ByteBuffer request);
 
-        /// Whether the node may close it.
+        /// Whether the node may close it without a loss to its session.
         boolean isIdle();
 
         void close();

@@ -35,7 +35,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it, or for good if
-/// that is stateful. Only the control thread uses this class, except for [#providerName] and [#endSoonIfIdle].
+/// that is stateful. Only the control thread uses this class, except for [#providerName], [#reviewSoon] and [#endSoonIfIdle].
 ///
 /// The control thread asks the policy again after each term, so a call neither waits for it nor reads a clock.
 public final class EngineAuthoriser {
@@ -57,6 +57,9 @@ public final class EngineAuthoriser {
         List<Span> extentForChore(NodeHeap heap, HeapKind kind, long minBytes);
 
         CacheMemory caches();
+
+        /// Notes that a session has begun or ceased to change a heap by calls.
+        void countCallingWriter(NodeHeap heap, boolean hasBegun);
 
         /// Checks the target of a provider's call, and asks the policy for the rights `access`.
         Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException;
@@ -161,7 +164,7 @@ public final class EngineAuthoriser {
     void admit(SessionPermits owner, long allocation) {
         NodeHeap heap = heaps.findHeap(allocation);
         if (owner.permits().size() == PERMITS_MAX) {
-            owner.permits().forEach(resting -> end(owner, resting, true));
+            owner.permits().forEach(resting -> end(owner, resting, resting.isWriter()));
         }
         if (provider == null || heap == null || owner.session.ended || owner.find(allocation) != null
                 || owner.permits().size() == PERMITS_MAX || !permissions.mayOpen(owner.session, heap.target())) {
@@ -194,6 +197,19 @@ public final class EngineAuthoriser {
         return new Engine(residence, memory, from.attach(memory), chores, charge, new LinkedHashSet<>());
     }
 
+    void reviewSoon(EnginePermit permit) {
+        controlThread.execute(() -> {
+            if (permit.isAdmitted()) {
+                reviewWriting(permit);
+            }
+        });
+    }
+
+    private void reviewWriting(EnginePermit permit) {
+        permit.setMayWrite(permissions.mayCallUpdates(permit.session, permit.heap.target()));
+        permit.reportWriting();
+    }
+
     void endSoonIfIdle(EnginePermit permit) {
         controlThread.execute(() -> {
             if (permit.isAdmitted()) {
@@ -205,6 +221,7 @@ public final class EngineAuthoriser {
     private void end(SessionPermits owner, EnginePermit permit, boolean onlyIfIdle) {
         if (permit.end(onlyIfIdle)) {
             owner.remove(permit);
+            permit.reportWriting();
             Engine engine = Objects.requireNonNull(engines.get(permit.heap));
             engine.permits.remove(permit);
             if (engine.permits.isEmpty() && !engine.resident.isStateful()) {
@@ -219,10 +236,12 @@ public final class EngineAuthoriser {
     /// Asks the policy again about all permits, and ends those that their sessions never came back to.
     public void review() {
         for (EnginePermit permit : engines.values().stream().flatMap(engine -> engine.permits.stream()).toList()) {
-            permit.setMayWrite(permissions.mayCallUpdates(permit.session, permit.heap.target()));
-            boolean mayRead = permissions.mayOpen(permit.session, permit.heap.target());
-            if (!mayRead || permit.review()) {
-                end(of(permit.session), permit, mayRead);
+            reviewWriting(permit);
+            SessionPermits owner = of(permit.session);
+            if (!permissions.mayOpen(permit.session, permit.heap.target())) {
+                end(owner, permit, false);
+            } else if (permit.review()) {
+                end(owner, permit, !permit.hasOutlivedHandles() && !owner.payer().budget().isExhausted());
             }
         }
         reviewLater();

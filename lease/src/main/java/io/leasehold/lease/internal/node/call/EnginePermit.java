@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class EnginePermit implements EngineHeapLock.Guest {
     /// A client that only reads has nothing to close, so its permit and the engine stay for so many reviews after its last query.
     private static final int RESTING_REVIEWS = 30;
+
+    /// A session counts as a writer of the heap for so many reviews after its last update.
+    private static final int WRITING_REVIEWS = 4;
+    /// Its handles stay for so many, which saves a write after a rest from opening one. A program may have dropped them, though.
+    private static final int HANDLE_REVIEWS = 300;
 
     final NodeSession session;
     final NodeHeap heap;
@@ -30,6 +36,10 @@ final class EnginePermit implements EngineHeapLock.Guest {
     private volatile boolean mayWrite;
     /// How many reviews it still outlives if its client is idle.
     private final AtomicInteger reviewsLeft = new AtomicInteger(1);
+    private final AtomicInteger reviewsSinceUpdate = new AtomicInteger(WRITING_REVIEWS + 1);
+    private final AtomicBoolean isReviewDue = new AtomicBoolean();
+    /// Only the control thread changes it.
+    private volatile boolean isWriter;
     private volatile @Nullable Runnable onChange;
     private final Runnable waker = this::wake;
 
@@ -54,6 +64,9 @@ final class EnginePermit implements EngineHeapLock.Guest {
         }
         request.position(requestAt);
         response.bytes().position(responseAt);
+        if (isUpdate && client.writes(request)) {
+            noteUpdate();
+        }
         boolean hasClosed;
         residence.enter(this);
         try {
@@ -75,6 +88,16 @@ final class EnginePermit implements EngineHeapLock.Guest {
             authoriser.endSoonIfIdle(this);
         }
         return true;
+    }
+
+    /// The control thread learns of a new writer. One that is refused gets a review too, since its right may have come since the last.
+    private void noteUpdate() {
+        if (reviewsSinceUpdate.get() != 0) {
+            reviewsSinceUpdate.set(0);
+        }
+        if (!isWriter && isReviewDue.compareAndSet(false, true)) {
+            authoriser.reviewSoon(this);
+        }
     }
 
     private void wake() {
@@ -132,12 +155,34 @@ final class EnginePermit implements EngineHeapLock.Guest {
     // The control thread calls the rest.
 
     void setMayWrite(boolean may) {
+        isReviewDue.set(false);
         mayWrite = may && !heap.users().isSealed();
     }
 
     /// Notes a review, and returns whether the session has not come back for long.
     boolean review() {
-        return reviewsLeft.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+        reviewsSinceUpdate.updateAndGet(reviews -> Math.min(HANDLE_REVIEWS, reviews + 1));
+        return reviewsLeft.getAndUpdate(left -> Math.max(0, left - 1)) == 0 && !isWriter;
+    }
+
+    boolean isWriter() {
+        return isWriter;
+    }
+
+    boolean hasOutlivedHandles() {
+        return reviewsSinceUpdate.get() == HANDLE_REVIEWS;
+    }
+
+    /// Tells the heap's upkeep if the session has begun or ceased to write.
+    void reportWriting() {
+        boolean writes = isAdmitted && mayWrite && reviewsSinceUpdate.get() <= WRITING_REVIEWS;
+        if (writes != isWriter) {
+            isWriter = writes;
+            authoriser.heaps().countCallingWriter(heap, writes);
+            if (!writes) {
+                heap.recallResident();
+            }
+        }
     }
 
     /// Returns whether it has ended now. The engine does nothing more for the session afterwards.

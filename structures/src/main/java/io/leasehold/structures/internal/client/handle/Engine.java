@@ -21,11 +21,6 @@ public interface Engine<E extends Engine<E>> {
         return false;
     }
 
-    /// Whether it can still read by calls once it is closed, since those need nothing that it holds.
-    default boolean readsAtRest() {
-        return false;
-    }
-
     /// Gives back what the engine holds besides its memory, when its last operation has ended.
     default void close() {
     }

@@ -26,8 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// Gives a program one structure, through any number of sessions. Thread-safe.
 ///
 /// It makes a [HeapAttachment] when an operation needs one. It retires that when a session is replaced, when a sweep recalls it, and when
-/// it has been idle. An operation that failed without effect runs again on the next attachment. One that is in doubt does not: its block
-/// may have been swept and reused since, so remote memory no longer tells whether it took effect.
+/// it has been idle. One that has only called holds nothing, so it has no timer and stays through any rest.
+///
+/// An operation that failed without effect runs again on the next attachment. One that is in doubt does not: its block may have been swept
+/// and reused since, so remote memory no longer tells whether it took effect.
 ///
 /// @param <E> the engine
 public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
@@ -106,12 +108,18 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
         try {
             HeapAttachment<E> attachment = new HeapAttachment<>(memory, engine.apply(memory));
             made.set(attachment);
-            tickLater(attachment, memory, 0, IDLE_TICKS);
+            tickIfHolding(attachment);
             return attachment;
         } catch (RuntimeException e) {
             memory.noteLeak();
             memory.close();
             throw e;
+        }
+    }
+
+    private void tickIfHolding(HeapAttachment<E> attachment) {
+        if (origin != null && attachment.beginsToTick()) {
+            tickLater(attachment, (HeapMemory) attachment.memory, 0, IDLE_TICKS);
         }
     }
 
@@ -224,6 +232,7 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
             throw e;
         } finally {
             attachment.leave();
+            tickIfHolding(attachment);
         }
     }
 
@@ -275,13 +284,6 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
     /// The engine that was used last, for what needs no remote memory.
     public E engine() {
         return current.engine;
-    }
-
-    /// That engine if the handle has given its attachment up, and [needs none to read][Engine#readsAtRest]; otherwise `null`. A read that
-    /// the engine does not finish has to go through [#call].
-    public @Nullable E resting() {
-        HeapAttachment<E> last = current;
-        return last.isRetired() && !isClosed && last.engine.readsAtRest() && last.memory.isConnected() ? last.engine : null;
     }
 
     /// Whether it is connected, and has not found the structure destroyed. It does not ask the node.

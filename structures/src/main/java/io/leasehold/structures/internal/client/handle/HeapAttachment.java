@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.client.handle;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.memory.Memory;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
@@ -24,6 +25,7 @@ final class HeapAttachment<E extends Engine<E>> {
     private final LongAdder left = new LongAdder();
     private volatile boolean isRetired;
     private final AtomicBoolean isClosing = new AtomicBoolean();
+    private final AtomicBoolean isTicking = new AtomicBoolean();
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile boolean wasUsed;
     private volatile boolean hasChores;
@@ -70,6 +72,11 @@ final class HeapAttachment<E extends Engine<E>> {
         boolean before = wasUsed;
         wasUsed = false;
         return before;
+    }
+
+    /// Returns true once, when its memory has come to hold something.
+    boolean beginsToTick() {
+        return !isTicking.get() && memory instanceof HeapMemory held && !held.isBare() && isTicking.compareAndSet(false, true);
     }
 
     void noteChores() {

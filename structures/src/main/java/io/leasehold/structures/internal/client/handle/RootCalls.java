@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Has a complete node read or create the root of a structure, so that a handle that calls needs no lease for that. Thread-safe.
 ///
-/// Its methods return `null` if the attachment does not call, or if the call has failed. The caller then goes on one-sidedly, which can be
-/// repeated, and which reports what is wrong.
+/// Its methods return `null` if the attachment does not call, or if the node has declined. The caller then goes on one-sidedly. So it does
+/// after a failed call that opens or upgrades, since that can be repeated.
 public final class RootCalls {
     private static final System.Logger LOG = System.getLogger(RootCalls.class.getName());
     static final RootCalls NONE = new RootCalls(null, null);
@@ -38,19 +38,23 @@ public final class RootCalls {
 
     /// The first [StructureCalls#ROOT_BYTES_MAX] of a finished root.
     public @Nullable MemorySegment read() {
-        return finished(call(new byte[0]));
+        MemorySegment root = call(new byte[0]);
+        if (root == null && memory != null) {
+            memory.confirmRights(false);
+        }
+        return finished(root);
     }
 
     /// As [#read], but the node first creates a missing structure by the `creation` of [StructureCalls], unless that is `null`.
     public @Nullable MemorySegment open(Supplier<byte @Nullable []> creation) {
-        MemorySegment root = call(new byte[0]);
+        MemorySegment root = tryCall(new byte[0]);
         byte[] image = root != null && finished(root) == null ? creation.get() : null;
-        return finished(image == null ? root : call(image));
+        return finished(image == null ? root : tryCall(image));
     }
 
     /// Returns whether the map is now of a later format than that of 0.1.0.
     public boolean tryUpgradeMap() {
-        MemorySegment root = call(new byte[] {StructureCalls.UPGRADE_MAP});
+        MemorySegment root = tryCall(new byte[] {StructureCalls.UPGRADE_MAP});
         return root != null && root.get(LittleEndian.LONG, 0) != MapRoot.MAGIC;
     }
 
@@ -58,26 +62,27 @@ public final class RootCalls {
         return root == null || root.get(LittleEndian.LONG, 0) == 0 ? null : root;
     }
 
-    private @Nullable MemorySegment call(byte[] creation) {
-        if (memory == null || caller == null) {
-            return null;
-        }
+    private @Nullable MemorySegment tryCall(byte[] creation) {
         try {
-            if (creation.length > 0) {
-                memory.prepareUpdate();
-            }
-            ByteBuffer request = ByteBuffer.allocate(2 + creation.length).put(StructureCalls.VERSION).put(StructureCalls.ROOT)
-                    .put(creation);
-            ByteBuffer response = caller.callEngine(StructureCalls.PROVIDER, request, creation.length > 0, CallLink.CALL_TIMEOUT);
-            if (response.limit() == 0 || response.get(0) != StructureCalls.DONE) {
-                return null;
-            }
-            MemorySegment root = MemorySegment.ofArray(new long[StructureCalls.ROOT_BYTES_MAX / Long.BYTES]);
-            MemorySegment.copy(StructureCalls.arrayOf(response), 1, root, ValueLayout.JAVA_BYTE, 0, response.limit() - 1);
-            return root;
+            return call(creation);
         } catch (LeaseException e) {
             LOG.log(System.Logger.Level.DEBUG, "the node has not served a root", e);
             return null;
         }
+    }
+
+    private @Nullable MemorySegment call(byte[] creation) {
+        ByteBuffer response = caller == null ? null : send(caller, creation);
+        if (response == null || !CallRoute.isDone(response)) {
+            return null;
+        }
+        MemorySegment root = MemorySegment.ofArray(new long[StructureCalls.ROOT_BYTES_MAX / Long.BYTES]);
+        MemorySegment.copy(StructureCalls.arrayOf(response), 1, root, ValueLayout.JAVA_BYTE, 0, response.limit() - 1);
+        return root;
+    }
+
+    static ByteBuffer send(ResidentCaller caller, byte... creation) {
+        ByteBuffer request = ByteBuffer.allocate(2 + creation.length).put(StructureCalls.VERSION).put(StructureCalls.ROOT).put(creation);
+        return caller.callEngine(StructureCalls.PROVIDER, request, creation.length > 0, CallRoute.CALL_TIMEOUT);
     }
 }

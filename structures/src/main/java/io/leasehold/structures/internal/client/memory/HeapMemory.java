@@ -20,6 +20,9 @@ public sealed interface HeapMemory extends Memory permits LeasedMemory, SpreadMe
     /// other nodes are worth keeping. It asks for that successor, and does not wait.
     boolean isOutdated();
 
+    /// Whether it has only ever called a complete node. It then holds nothing that it would have to give back, and need not be closed.
+    boolean isBare();
+
     /// Retires the blocks that wait for a batch to fill, without waiting for the node.
     void flush();
 

@@ -66,6 +66,7 @@ public final class LeasedMemory implements HeapMemory {
     private final @Nullable NewBlocks newBlocks;
     private volatile boolean closed;
     private volatile boolean isWriter;
+    private volatile boolean isBare = true;
 
     /// @param wanted how long leases last where the node does not set a shorter time
     /// @param grants counts the leases on chunks, of this heap and of others that a structure has besides
@@ -77,6 +78,10 @@ public final class LeasedMemory implements HeapMemory {
         this.pacing = pacing;
         clock = pacing.clock();
         writer = heap.writer(events.onRecall());
+        if (home == null) {
+            // The handle keeps the root's session connected, and lets go of it even if the program only drops it.
+            writer.holdOnlyOnceRegistered();
+        }
         heap.onSweepNeeded(events.onSweepNeeded());
         root = pack(heap.root());
         this.protection = protection;
@@ -148,6 +153,7 @@ public final class LeasedMemory implements HeapMemory {
     /// that has ceased to be a writer there cannot become one elsewhere.
     void requireWriter() {
         if (!isWriter) {
+            noteHolding();
             if (home != null) {
                 home.requireWriter();
             }
@@ -165,7 +171,35 @@ public final class LeasedMemory implements HeapMemory {
                 ? caller : null;
     }
 
-    /// Comes before a called update. A client that updates stays a writer, so that the node knows when the heap is worth a sweep.
+    /// Notes that it is no longer [bare][#isBare()].
+    public void noteHolding() {
+        isBare = false;
+    }
+
+    @Override
+    public boolean isBare() {
+        // Only the next memory finds out whether the principal may write again.
+        return isBare && !chunks.isReadOnly();
+    }
+
+    /// Asks the node's control thread, which grants nothing for it, whether the heap is there and the principal may use it.
+    ///
+    /// @throws NoSuchNameException if it is gone
+    /// @throws AccessDeniedException if the principal may not read it, or `writes` and may not write it
+    public void confirmRights(boolean writes) {
+        try {
+            // The node tells this only to a principal that may write.
+            boolean _ = heap.hasUnregisteredUsers();
+        } catch (AccessDeniedException e) {
+            chunks.noteReadOnly();
+            if (writes) {
+                throw e;
+            }
+            RemoteHeap _ = session.openHeap(heap.name());
+        }
+    }
+
+    /// Comes before an update that an earlier node runs. Only a writer's registration tells such a node when the heap is worth a sweep.
     public void prepareUpdate() {
         requireWritable();
         try {
@@ -283,7 +317,7 @@ public final class LeasedMemory implements HeapMemory {
             throw new IllegalStateException("structure '" + heap.name() + "' is closed");
         }
         LeasedAccess pooled = idle.take();
-        LeasedAccess access = pooled != null ? pooled : new LeasedAccess(this, session.batch());
+        LeasedAccess access = pooled != null ? pooled : partAccess();
         access.begin(since);
         return protectedBy(access);
     }
@@ -293,8 +327,9 @@ public final class LeasedMemory implements HeapMemory {
         return chunks.grants();
     }
 
-    /// An access of this memory that is part of one of several.
+    /// A new access of this memory, which may be part of one of several.
     LeasedAccess partAccess() {
+        noteHolding();
         return new LeasedAccess(this, session.batch());
     }
 

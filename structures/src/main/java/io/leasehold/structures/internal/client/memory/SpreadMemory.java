@@ -253,6 +253,11 @@ public final class SpreadMemory implements HeapMemory {
     }
 
     @Override
+    public boolean isBare() {
+        return opened.size() == 1 && home.isBare();
+    }
+
+    @Override
     public void flush() {
         opened.forEach(LeasedMemory::flush);
     }

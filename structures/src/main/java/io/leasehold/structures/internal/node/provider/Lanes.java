@@ -5,7 +5,9 @@ import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.KeptResponses;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.structures.internal.protocol.call.Declines;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -20,6 +22,8 @@ final class Lanes {
     private static final int AMPLE_PART = 8;
 
     final long handle;
+    /// Orders the handles of a session by their last updates.
+    long lastUse;
 
     private final Payer caller;
     private final Charge charge;
@@ -54,7 +58,7 @@ final class Lanes {
             response.room(length).put(kept != null ? kept : lane.response, 0, length);
         } else if (lane == null && !mayWrite) {
             // A reader gets no lane, so it cannot use up what the node keeps for writers.
-            response.room(1).put(StructureCalls.DECLINED);
+            Declines.write(refusal(), response);
         } else {
             if (lane == null) {
                 lane = new Lane();
@@ -66,10 +70,14 @@ final class Lanes {
             if (mayWrite) {
                 structure.serve(request, true, caller, response);
             } else {
-                response.room(1).put(StructureCalls.DECLINED);
+                Declines.write(refusal(), response);
             }
             keep(lane, number, response.bytes(), start);
         }
+    }
+
+    static Declined refusal() {
+        return new Declined(Declined.Reason.REFUSED, "the principal may not write it, or it is moving to another node");
     }
 
     private void begin(Lane lane, int number, long sequence) {

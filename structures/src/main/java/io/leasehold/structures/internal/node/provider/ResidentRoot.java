@@ -9,12 +9,15 @@ import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.node.map.ResidentDirectory;
+import io.leasehold.structures.internal.protocol.call.Declines;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.List;
 
 /// Serves the Root of [StructureCalls]: it reads the root of a heap, and first creates the structure if it is asked to.
@@ -25,12 +28,17 @@ record ResidentRoot(ResidentMemory memory) {
     /// Appends the status and the results.
     void serve(ByteBuffer creation, boolean mayWrite, GrowingBuffer response) {
         try {
-            if (creation.hasRemaining() && mayWrite) {
+            if (creation.hasRemaining()) {
+                if (!mayWrite) {
+                    throw Lanes.refusal();
+                }
                 create(creation);
             }
             byte[] root = read();
             response.room(1 + root.length).put(StructureCalls.DONE).put(root);
-        } catch (Declined | IllegalArgumentException | BufferUnderflowException _) {
+        } catch (Declined e) {
+            Declines.write(e, response);
+        } catch (IllegalArgumentException | BufferUnderflowException _) {
             response.room(1).put(StructureCalls.DECLINED);
         }
     }
@@ -54,8 +62,23 @@ record ResidentRoot(ResidentMemory memory) {
             case StructureCalls.UPGRADE_MAP -> {
                 boolean _ = memory.compareAndSet(memory.root(), MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC);
             }
+            case StructureCalls.MOVE_DIRECTORY -> moveDirectory();
             default -> throw new Declined("the node cannot create such a structure");
         }
+    }
+
+    /// The client has made sure that no user of the map is of 0.1.0, which could not follow.
+    private void moveDirectory() {
+        MemorySegment header = MemorySegment.ofArray(Arrays.copyOf(read(), StructureCalls.ROOT_BYTES_MAX));
+        if (memory.word(memory.root()) == MapRoot.MAGIC) {
+            throw new Declined("the format keeps the directory in the root");
+        }
+        new ResidentDirectory(memory, decodeMap(header)).leaveRoot();
+    }
+
+    private MapRoot decodeMap(MemorySegment header) {
+        List<String> codecs = MapRoot.codecNames(header);
+        return MapRoot.decode(memory.root(), header, codecs.getFirst(), codecs.getLast());
     }
 
     private static MemorySegment image(ByteBuffer from, int bytes) {
@@ -65,8 +88,7 @@ record ResidentRoot(ResidentMemory memory) {
     }
 
     private void createMap(int depth, MemorySegment header) {
-        List<String> codecs = MapRoot.codecNames(header);
-        MapRoot root = MapRoot.decode(memory.root(), header, codecs.getFirst(), codecs.getLast());
+        MapRoot root = decodeMap(header);
         if (depth < 0 || depth > root.rootDepth() || !FirstSubtables.areOneBlock(root.shape(), depth)) {
             throw new Declined("the first subtables are too many for a call");
         }

@@ -2,24 +2,30 @@ package io.leasehold.structures.internal.node.provider;
 
 import com.google.common.collect.ObjectArrays;
 import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.structures.internal.protocol.call.Declines;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the handles that one session has opened on one structure. One thread at a time uses it, except for [#tryRead].
 final class ServedClient implements Resident.Client {
-    /// Further handles work one-sidedly.
+    /// A further handle takes the place of the one that has rested longest, which its program may have dropped.
     private static final int HANDLES_MAX = 64;
 
     private final ServedStructure structure;
     private final AtomicLong numbers;
     private final Payer caller;
     private volatile Lanes[] handles = {};
+    private long uses;
+    private boolean isClosed;
 
     ServedClient(ServedStructure structure, AtomicLong numbers, Payer caller) {
         this.structure = structure;
@@ -29,6 +35,16 @@ final class ServedClient implements Resident.Client {
 
     @Override
     public void serve(ByteBuffer request, boolean mayWrite, GrowingBuffer response) {
+        int responseAt = response.bytes().position();
+        dispatch(request, mayWrite, response);
+        if (isClosed && response.bytes().get(responseAt) == StructureCalls.DECLINED) {
+            // The next call finds out whether a seal, a destroy or the policy has come in between.
+            response.bytes().position(responseAt);
+            Declines.write(Declined.busy("the node has ended the call"), response);
+        }
+    }
+
+    private void dispatch(ByteBuffer request, boolean mayWrite, GrowingBuffer response) {
         int start = request.position();
         int length = request.remaining();
         boolean isWellFormed = length >= 2 && length <= StructureCalls.REQUEST_BYTES_MAX && request.get() == StructureCalls.VERSION;
@@ -54,12 +70,23 @@ final class ServedClient implements Resident.Client {
         } else if (type != StructureCalls.CLOSE) {
             int lane = Byte.toUnsignedInt(request.get());
             long sequence = request.getLong();
+            handle.lastUse = ++uses;
             handle.once(lane, sequence, request.position(start + headerBytes(type)), mayWrite, structure, response);
         } else {
-            handle.close();
-            handles = Arrays.stream(handles).filter(other -> !other.equals(handle)).toArray(Lanes[]::new);
+            remove(handle);
             response.room(1).put(StructureCalls.DONE);
         }
+    }
+
+    private void remove(Lanes handle) {
+        handle.close();
+        handles = Arrays.stream(handles).filter(other -> !other.equals(handle)).toArray(Lanes[]::new);
+    }
+
+    @Override
+    public boolean writes(ByteBuffer request) {
+        byte type = request.remaining() > 2 ? request.get(request.position() + 1) : 0;
+        return type == StructureCalls.UPDATE || type == StructureCalls.WAIT || type == StructureCalls.ROOT;
     }
 
     @Override
@@ -96,8 +123,12 @@ final class ServedClient implements Resident.Client {
     }
 
     private void open(ByteBuffer description, GrowingBuffer response) {
-        if (handles.length < HANDLES_MAX && structure.open(description)) {
+        if (structure.open(description)) {
+            if (handles.length == HANDLES_MAX) {
+                remove(Collections.min(Arrays.asList(handles), Comparator.comparingLong(handle -> handle.lastUse)));
+            }
             Lanes opened = new Lanes(numbers.incrementAndGet(), caller, structure.name());
+            opened.lastUse = ++uses;
             handles = ObjectArrays.concat(handles, opened);
             response.room(1 + Long.BYTES).put(StructureCalls.DONE).putLong(opened.handle);
         } else {
@@ -121,6 +152,7 @@ final class ServedClient implements Resident.Client {
 
     @Override
     public void close() {
+        isClosed = true;
         Arrays.stream(handles).forEach(Lanes::close);
         handles = new Lanes[0];
     }

@@ -17,9 +17,8 @@ import java.util.stream.Stream;
 /// Update   = 4:u8 handle:u64 lane:u8 sequence:u64 operations
 /// Wait     = 5:u8 handle:u64 lane:u8 sequence:u64 micros:u32 operations
 /// Root     = 6:u8 [creation]                its response holds the first bytes of the root
-/// creation = 1:u8 depth:u8 header | 2:u8 root | 4:u8 | 5:u8
+/// creation = 1:u8 depth:u8 header | 2:u8 root | 4:u8 | 5:u8 | 6:u8
 /// response = status:u8 results
-/// lack     = isIndex:u8 bytes:u32           follows DECLINED at a complete node, if a block was missing
 /// bytes    = length:u32 byte*
 /// ```
 ///
@@ -29,7 +28,7 @@ import java.util.stream.Stream;
 /// A *complete* node, which is one after 0.4.0, also takes a query with the handle 0, except on a work queue. Only such a node takes a
 /// Wait: an update that it may hold back for so many microseconds, until that would have an effect. And only such a node takes a Root,
 /// which first creates a map, a queue or a counter from the image of its root, unless another client has done so or is doing so.
-/// The last form of a creation instead moves a map from format 3 to format 4.
+/// The last two forms of a creation instead move a map from format 3 to format 4, and then its directory out of the root.
 public final class StructureCalls {
     public static final String PROVIDER = "leasehold.structures";
     public static final byte VERSION = 1;
@@ -43,7 +42,7 @@ public final class StructureCalls {
 
     /// The results follow.
     public static final byte DONE = 0;
-    /// Nothing has changed; the client runs the operations one-sidedly.
+    /// Nothing has changed. A complete node says why, by [Declines].
     public static final byte DECLINED = 1;
     /// The operations may have taken effect.
     public static final byte IN_DOUBT = 2;
@@ -56,6 +55,7 @@ public final class StructureCalls {
     public static final byte WORK_QUEUE = 3;
     public static final byte COUNTER = 4;
     public static final byte UPGRADE_MAP = 5;
+    public static final byte MOVE_DIRECTORY = 6;
 
     /// In place of an operation, it changes the settings of a work queue.
     public static final byte CONFIGURE_WORK = (byte) 128;

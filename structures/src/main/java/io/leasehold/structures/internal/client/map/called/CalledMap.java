@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.map.called;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.map.change.Change;
@@ -7,6 +8,7 @@ import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.state.MapContext;
+import io.leasehold.structures.internal.memory.BulkChange;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -14,9 +16,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The path of a handle that calls. It holds no lease.
 ///
-/// It leaves to another path what the node declines: whatever a node of an earlier release lacks, a value over 16 MiB, the wait for a
-/// client's split, what a batch can still do on a full node, and the report of an outage, a refusal or damage.
+/// It leaves to another path only what the node's engine cannot do: whatever an earlier release lacks, a value that is over 16 MiB or too
+/// long for the node's Java heap, and a split on a card.
 public final class CalledMap<K, V> implements MapPath<K, V> {
+    /// `MapBatch.execute` promises to carry so many changes out as far as they can be.
+    private static final int TOGETHER = 64;
+
     private final MapCalls<K, V> calls;
     private final Codec<V> values;
     private final Supplier<? extends MapPath<K, V>> rest;
@@ -49,7 +54,7 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
 
     @Override
     public void runBatch(String operation, List<K> keys, List<Change<V>> changes, int first, int end) {
-        if (calls.tryRun(keys, changes, first, end)) {
+        if (tryCall(keys, changes, first, end)) {
             return;
         }
         if (decisions != null) {
@@ -60,8 +65,29 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
         }
     }
 
+    private boolean tryCall(List<K> keys, List<Change<V>> changes, int first, int end) {
+        try {
+            return calls.tryRun(keys, changes, first, end);
+        } catch (CapacityException e) {
+            throw runOthers(keys, changes, Change.firstUndone(changes, first, end), end, e);
+        }
+    }
+
+    /// The changes behind one that a full node has refused may need no memory, or less. Returns the failure of the batch.
+    private RuntimeException runOthers(List<K> keys, List<Change<V>> changes, int refused, int end, CapacityException first) {
+        RuntimeException failure = first;
+        for (int i = refused + 1; i < Math.min(end, refused + TOGETHER); i++) {
+            try {
+                calls.run(keys, changes, i, i + 1);
+            } catch (CapacityException e) {
+                failure = BulkChange.joined(failure, e);
+            }
+        }
+        return failure;
+    }
+
     private void runSteps(String operation, List<K> keys, List<Change<V>> steps) {
-        if (Change.firstUndone(steps, 0, steps.size()) < steps.size() && !calls.tryRun(keys, steps, 0, steps.size())) {
+        if (Change.firstUndone(steps, 0, steps.size()) < steps.size() && !tryCall(keys, steps, 0, steps.size())) {
             rest.get().runBatch(operation, keys, steps, 0, steps.size());
         }
     }

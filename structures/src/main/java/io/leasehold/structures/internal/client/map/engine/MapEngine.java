@@ -218,9 +218,4 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     public Sweeper sweeper() {
         return new MapSweeper(context, resizer());
     }
-
-    @Override
-    public boolean readsAtRest() {
-        return link.isChosen() && link.isComplete();
-    }
 }

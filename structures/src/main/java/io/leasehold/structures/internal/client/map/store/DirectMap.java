@@ -143,13 +143,6 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public @Nullable V get(K key) {
-        MapEngine<K, V> resting = handle().resting();
-        if (resting != null) {
-            Change<V> read = Change.get(codecs().values());
-            if (resting.calls().tryRun(List.of(key), List.of(read), 0, 1)) {
-                return read.previous();
-            }
-        }
         return calls.<K, @Nullable V>call(key, get);
     }
 
@@ -159,9 +152,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public Change<V> run(String operation, K key, Change<V> change) {
-        MapEngine<K, V> resting = change.writes() ? null : handle().resting();
-        return resting != null && resting.calls().tryRun(List.of(key), List.of(change), 0, 1) ? change
-                : calls.call(map -> path(map).run(operation, key, change));
+        return calls.call(map -> path(map).run(operation, key, change));
     }
 
     @Override
@@ -171,11 +162,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public void run(Changes<K, V> some) {
-        MapEngine<K, V> resting = handle().resting();
-        if (resting == null || Change.anyWrites(some.changes, some.from, some.to)
-                || !resting.calls().tryRun(some.keys, some.changes, some.from, some.to)) {
-            calls.call(some, runBatch);
-        }
+        calls.call(some, runBatch);
     }
 
     private Changes<K, V> run(MapEngine<K, V> map, Changes<K, V> some) {

@@ -1,0 +1,269 @@
+package io.leasehold.structures.internal.client.handle;
+
+import com.google.common.base.Throwables;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.structures.internal.client.memory.LeasedMemory;
+import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Sends the requests of one [CallLink], through the handle that it has at the node, so that each update takes effect once. Thread-safe.
+final class CallRoute {
+    /// A 0.2.0 node tries an operation for a second, and may wait for memory besides.
+    static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
+    static final long PAUSE_MIN_NANOS = 100_000;
+    static final long PAUSE_MAX_NANOS = 50_000_000;
+    private static final System.Logger LOG = System.getLogger(CallRoute.class.getName());
+    private static final int SKIPPED_OPERATIONS = 16;
+    /// An update is preceded by a question if a heartbeat is overdue by half a second. A registered writer sends one every 250 ms, and a
+    /// session that only calls a complete node every second.
+    private static final long WRITER_SILENCE_NANOS_MAX = 750_000_000;
+    private static final long QUIET_SILENCE_NANOS_MAX = 1_500_000_000;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    final LeasedMemory memory;
+    final ResidentCaller caller;
+    final TimeLimit timeout;
+    final boolean hasEngine;
+    final boolean isComplete;
+    private final byte[] description;
+    private final long silenceNanosMax;
+    /// How many operations are still to run one-sidedly.
+    private final AtomicInteger skipped = new AtomicInteger();
+    /// The node's number for the handle; 0 for none.
+    private final AtomicLong handle = new AtomicLong();
+    private final AtomicReference<@Nullable CompletableFuture<Boolean>> opening = new AtomicReference<>();
+    private final CallLanes lanes = new CallLanes();
+    /// When the node has last responded to the question whether it runs, by the memory's clock.
+    private volatile long probedNanos;
+    private volatile boolean wasWritable;
+
+    CallRoute(LeasedMemory memory, ResidentCaller caller, byte[] description, TimeLimit timeout) {
+        this.memory = memory;
+        this.caller = caller;
+        this.description = description;
+        this.timeout = timeout;
+        hasEngine = caller.hasEngine();
+        isComplete = caller.isComplete();
+        silenceNanosMax = isComplete ? QUIET_SILENCE_NANOS_MAX : WRITER_SILENCE_NANOS_MAX;
+        probedNanos = memory.clock().getAsLong() - silenceNanosMax;
+    }
+
+    static boolean isDone(ByteBuffer response) {
+        return statusOf(response) == StructureCalls.DONE;
+    }
+
+    private static byte statusOf(ByteBuffer response) {
+        return response.limit() == 0 ? StructureCalls.NO_HANDLE : response.get(0);
+    }
+
+    /// See [CallLink#backOff].
+    void backOff() {
+        skipped.set(SKIPPED_OPERATIONS);
+    }
+
+    /// Counts operations, and returns whether they come too soon after [#backOff].
+    boolean skips(int operations) {
+        return skipped.get() > 0 && skipped.addAndGet(-operations) >= 0;
+    }
+
+    boolean isOpen() {
+        return handle.get() != 0;
+    }
+
+    /// Has the node open a handle unless there is one, and returns whether there is. Threads that come together share one attempt.
+    boolean open() {
+        if (isOpen()) {
+            return true;
+        }
+        CompletableFuture<Boolean> own = new CompletableFuture<>();
+        CompletableFuture<Boolean> shared = opening.compareAndExchange(null, own);
+        if (shared == null) {
+            try {
+                own.complete(isOpen() || tryOpen());
+            } catch (RuntimeException | Error e) {
+                own.completeExceptionally(e);
+            } finally {
+                opening.set(null);
+            }
+        }
+        try {
+            return Objects.requireNonNullElse(shared, own).join();
+        } catch (CompletionException e) {
+            Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
+            throw e;
+        }
+    }
+
+    private boolean tryOpen() {
+        if (!isComplete) {
+            // Such a node keeps a handle until it is closed.
+            memory.noteHolding();
+        }
+        ByteBuffer results = call(ByteBuffer.allocate(2 + description.length).position(2).put(description), StructureCalls.OPEN, false);
+        if (results == null) {
+            backOff();
+            return false;
+        }
+        handle.set(results.getLong());
+        return true;
+    }
+
+    void close() {
+        long number = handle.getAndSet(0);
+        if (number != 0 && memory.isConnected()) {
+            try {
+                ByteBuffer request = ByteBuffer.allocate(2 + Long.BYTES).put(StructureCalls.VERSION).put(StructureCalls.CLOSE)
+                        .putLong(number);
+                caller.callEngine(StructureCalls.PROVIDER, request, false, CLOSE_TIMEOUT);
+            } catch (LeaseException e) {
+                LOG.log(Level.DEBUG, "the node keeps a handle for now", e);
+            }
+        }
+    }
+
+    /// See [CallLink#prepareUpdate].
+    void confirmWritable() {
+        prepareUpdate();
+        if (isComplete && !wasWritable) {
+            memory.confirmRights(true);
+            wasWritable = true;
+        }
+    }
+
+    private void prepareUpdate() {
+        if (isComplete) {
+            memory.requireWritable();
+        } else {
+            memory.prepareUpdate();
+        }
+    }
+
+    private static boolean writes(byte type) {
+        return type == StructureCalls.UPDATE || type == StructureCalls.WAIT;
+    }
+
+    /// See [CallLink#call]. The request has room for the header of its `type`.
+    @Nullable ByteBuffer call(ByteBuffer request, byte type, boolean waitsForMemory) {
+        if (writes(type)) {
+            prepareUpdate();
+        }
+        if (!isComplete) {
+            return callEarlierNode(request, type);
+        }
+        ByteBuffer response = attempt(request, type);
+        return isDone(response) ? response.position(1)
+                : new Obstacles(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
+    }
+
+    private @Nullable ByteBuffer callEarlierNode(ByteBuffer request, byte type) {
+        try {
+            ByteBuffer response = attempt(request, type);
+            if (isDone(response)) {
+                return response.position(1);
+            }
+        } catch (OutcomeUnknownException e) {
+            throw e;
+        } catch (LeaseException e) {
+            LOG.log(Level.DEBUG, "a call has failed, so operations stay one-sided for now", e);
+        }
+        backOff();
+        return null;
+    }
+
+    private ByteBuffer attempt(ByteBuffer request, byte type) {
+        long number = handle.get();
+        request.rewind().put(StructureCalls.VERSION).put(type);
+        if (type != StructureCalls.OPEN) {
+            request.putLong(number);
+        }
+        ByteBuffer response = writes(type) ? update(request) : send(request);
+        if (statusOf(response) == StructureCalls.IN_DOUBT) {
+            throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
+        }
+        if (statusOf(response) == StructureCalls.NO_HANDLE) {
+            handle.compareAndSet(number, 0);
+        }
+        return response;
+    }
+
+    private ByteBuffer update(ByteBuffer request) {
+        if (caller.silenceNanos() > silenceNanosMax) {
+            requireResponse();
+        }
+        CallLanes.Lane lane = lanes.take();
+        try {
+            return send(lane.stamp(request));
+        } catch (OutcomeUnknownException e) {
+            return repeat(request, e);
+        } finally {
+            lanes.give(lane);
+        }
+    }
+
+    /// Some way into an outage, or after a pause of this process, an update thus fails without effect instead of being in doubt.
+    private void requireResponse() {
+        long nowNanos = memory.clock().getAsLong();
+        if (nowNanos - probedNanos >= WRITER_SILENCE_NANOS_MAX) {
+            ByteBuffer _ = caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1).put(StructureCalls.VERSION), false,
+                    CALL_TIMEOUT);
+            probedNanos = nowNanos;
+        }
+    }
+
+    /// A node whose Java heap is short turns a request away, which must not pass for a lack of memory in the structure.
+    private ByteBuffer send(ByteBuffer request) {
+        try {
+            return sendOnce(request);
+        } catch (CapacityException e) {
+            // There may never be room for a long request.
+            GrowingBuffer response = new GrowingBuffer(0);
+            Declines.write(new Declined(request.limit() > ResidentCaller.REQUEST_BYTES_MAX ? Declined.Reason.UNABLE : Declined.Reason.BUSY,
+                    String.valueOf(e.getMessage())), response);
+            return response.bytes().flip();
+        }
+    }
+
+    private ByteBuffer sendOnce(ByteBuffer request) {
+        return request.get(1) == StructureCalls.WAIT ? caller.callEngineToWait(StructureCalls.PROVIDER, request, CALL_TIMEOUT)
+                : caller.callEngine(StructureCalls.PROVIDER, request, request.get(1) == StructureCalls.UPDATE, CALL_TIMEOUT);
+    }
+
+    /// Sends an update again until the node says what became of it, as long as the session lives.
+    private ByteBuffer repeat(ByteBuffer request, OutcomeUnknownException lost) {
+        RetryDeadline deadline = timeout.start(memory, "a call");
+        int attempts = 0;
+        do {
+            try {
+                ByteBuffer response = sendOnce(request);
+                if (statusOf(response) == StructureCalls.NO_HANDLE) {
+                    break;
+                }
+                return response;
+            } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
+                memory.backOff(attempts++, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
+            } catch (LeaseException e) {
+                lost.addSuppressed(e);
+                break;
+            }
+        } while (memory.isConnected() && !deadline.isOver());
+        throw lost;
+    }
+}
