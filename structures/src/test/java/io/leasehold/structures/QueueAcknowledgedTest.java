@@ -93,6 +93,15 @@ final class QueueAcknowledgedTest {
     }
 
     @Test
+    void aBatchDoesNotClaimWhatWasRemovedFromItsMiddle() {
+        one.addAll(List.of(1L, 2L, 3L));
+        assertThat(one.remove((Object) 2L)).isTrue();
+        List<Long> rest = new ArrayList<>();
+        other.drainTo(rest);
+        assertThat(rest).containsExactly(1L, 3L);
+    }
+
+    @Test
     void whatASilentConsumerHoldsGoesToAnother() {
         one.add(1L);
         Delivery<Long> held = received(one, 1);

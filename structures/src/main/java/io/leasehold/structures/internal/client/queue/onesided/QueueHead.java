@@ -323,7 +323,12 @@ public final class QueueHead<E> {
                 to = Math.min(run + QueueSlot.runCount(page.run(run)), at.position + most);
             }
             if (segments.shape().isAcknowledged()) {
-                return to;
+                // Each CAS expects the word that the page shows, so it would also claim what was removed, or is another consumer's.
+                int free = at.position + 1;
+                while (free < to && page.hold(free) == QueueSlot.FREE) {
+                    free++;
+                }
+                return free;
             }
             if (!at.isSure || page.hold(at.position) != QueueSlot.FREE) {
                 return at.position + 1;
