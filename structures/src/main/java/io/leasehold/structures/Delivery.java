@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// It has to be acknowledged when it has been dealt with. If nothing is said about it for the queue's visibility, it goes to
 /// another consumer, and this one learns so by `false` from each method. A consumer that needs longer says so with [#renew()].
-/// Thread-safe; each call costs two round trips.
+/// Thread-safe; each method costs one call, or two one-sided round trips.
 ///
 /// @param <E> the elements
 public final class Delivery<E> {

@@ -55,8 +55,9 @@ import org.jspecify.annotations.Nullable;
 /// counts elements that wait, exactly when nobody changes the queue; iterators are weakly consistent and may remove. A bounded
 /// queue takes no element beyond its capacity, and `offer` returns `false` only if it was full at some instant of the call.
 ///
-/// *Cost.* `offer` one round trip, `poll` one while elements are known to wait, and else two; `addAll` and `drainTo` likewise for
-/// every 64 elements, whose blocks are one. Reaching the end of a segment (2,048 elements, unless set otherwise) costs about three
+/// *Cost.* A call takes one round trip, for up to 1,024 elements. A consumer needs one more after it has found the queue empty.
+/// One-sidedly, `offer` takes one round trip, `poll` one while elements are known to wait, and else two; `addAll` and `drainTo` likewise
+/// for every 64 elements, whose blocks are one. Reaching the end of a segment (2,048 elements, unless set otherwise) costs about three
 /// more. Those who put, and those who take, at the same time have their turn one after the other, a round trip each: many of them get
 /// further with batches. A blocked caller polls for about half a millisecond, and then waits at the node.
 ///
@@ -154,7 +155,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return isPut != null;
     }
 
-    /// Adds elements in their order, with a round trip for every 64.
+    /// Adds elements in their order, with a call for every 1,024, or a one-sided round trip for every 64.
     ///
     /// @throws IllegalStateException if the queue became full; elements before the one that did not fit have been added
     /// @throws OutcomeUnknownException also if it is known how many have been added, as the message says, and the others could not be
@@ -319,7 +320,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return kept != null ? kept : store.peek();
     }
 
-    /// Moves all elements to `target`, in order, with a round trip or two for every 64.
+    /// Moves all elements to `target`, in order, with a call for every 1,024, or one or two one-sided round trips for every 64.
     @Override
     public int drainTo(Collection<? super E> target) {
         return drainTo(target, Integer.MAX_VALUE);
@@ -336,7 +337,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// Moves up to `most` elements to `target`, in order. If `target` refuses one, it and those that had been taken with it are
     /// given back, if delivery is [DeliveryMode#ACKNOWLEDGED], or else kept for the next callers of this object, and after about
-    /// 3 s put at the end of the queue. Acknowledging costs two round trips more for every 64; what fails to be acknowledged comes back.
+    /// 3 s put at the end of the queue. Acknowledging costs a call, or two one-sided round trips, more for each batch; what fails to be
+    /// acknowledged comes back.
     ///
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `target`; those before them are
     @Override
@@ -409,6 +411,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     public void clear() {
         requireOpen();
         BulkChange.run(bulk -> {
+            returned.clear();
+            if (store.tryClear(bulk)) {
+                return;
+            }
             Claims<E> claims;
             do {
                 returned.clear();
@@ -422,7 +428,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         });
     }
 
-    /// Removes the first element that matches `element`, from wherever it is. Costs an iteration up to it and three round trips.
+    /// Removes the first element that matches `element`, from wherever it is. Costs an iteration up to it and a call or five
+    /// one-sided round trips; or just one call, if the codec is a constant of [Codec].
     @Override
     public boolean remove(@Nullable Object element) {
         requireOpen();
@@ -453,7 +460,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return search.retainAll(wanted);
     }
 
-    /// The number of elements that wait; exact if nobody changes the queue. Reads 16 bytes for each.
+    /// The number of elements that wait; exact if nobody changes the queue. May read 16 bytes for each.
     @Override
     public int size() {
         requireOpen();

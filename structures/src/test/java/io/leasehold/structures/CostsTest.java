@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Maps;
 import com.sun.management.ThreadMXBean;
@@ -11,8 +13,11 @@ import io.leasehold.rdma.Link;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AutoClose;
@@ -21,6 +26,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What uncontended operations cost with default options over TCP: their round trips, and the bytes that the calling thread allocates.
@@ -139,38 +145,144 @@ final class CostsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {100, 32 << 10, 1 << 20})
+    @ValueSource(ints = {100, 32 << 10, 1 << 20, 8 << 20})
     void aQueue(int bytes) throws Throwable {
         byte[] value = new byte[bytes];
-        try (var queue = client.queue("queue", Codec.BYTES).open(); Table table = new Table(bytes)) {
-            table.given(() -> queue.add(value));
+        byte[] absent = new byte[bytes - 1];
+        try (var queue = client.queue("queue", Codec.BYTES).capacity(2).open(); Table table = new Table(bytes)) {
+            table.given(() -> holdOne(queue, value));
             table.row("poll", 1, 2, queue::poll);
+            table.row("poll with a timeout", 1, 2, () -> queue.poll(1, TimeUnit.HOURS));
             table.row("take", 1, 2, queue::take);
             table.row("drainTo", 1, 2, () -> queue.drainTo(new ArrayList<>()));
+            table.row("drainTo with a timeout", 1, 2, () -> queue.drainTo(new ArrayList<>(), 2, HOUR));
             table.row("offer", 1, 1, () -> queue.offer(value));
+            table.row("offer with a timeout", 1, 1, () -> queue.offer(value, 1, TimeUnit.HOURS));
             table.row("put", 1, 1, () -> queue.put(value));
             table.row("addAll", 1, 1, () -> queue.addAll(List.of(value)));
-            table.row("isEmpty", 1, 0, queue::isEmpty);
-            table.row("peek", 1, 2, queue::peek);
-            table.row("size", 1, 0, queue::size);
+            rowsOfLooks(table, queue, value, absent);
+            table.row("remainingCapacity", 1, 0, queue::remainingCapacity);
+            table.given(() -> queue.offer(value));
+            table.row("offer to a full queue", 1, 1, () -> queue.offer(value));
+            table.given(queue::clear);
+            table.row("poll of an empty queue", 1, 0, queue::poll);
+        }
+        client.destroyQueue("queue");
+    }
+
+    private static void holdOne(RemoteQueue<byte[]> queue, byte[] value) {
+        queue.clear();
+        queue.add(value);
+    }
+
+    private static void rowsOfLooks(Table table, RemoteQueue<byte[]> queue, byte[] value, byte[] absent) throws Throwable {
+        table.row("isEmpty", 1, 0, queue::isEmpty);
+        table.row("peek", 1, 2, queue::peek);
+        table.row("size", 1, 0, queue::size);
+        table.row("iteration", 1, 2, () -> Iterators.size(queue.iterator()));
+        table.row("scan", 1, 2, () -> queue.scan().forEach(_ -> { }));
+        table.row("contains", 1, 1, () -> queue.contains(value));
+        table.row("contains of an absent element", 1, 1, () -> queue.contains(absent));
+        table.row("remove of an element", 1, 1, () -> queue.remove(value));
+        table.row("removeIf, which runs a function", 2, 2, () -> queue.removeIf(_ -> true));
+        table.row("removeAll, which runs `equals`", 2, 3, () -> queue.removeAll(List.of(value)));
+        table.row("retainAll, which runs `equals`", 2, 3, () -> queue.retainAll(List.of()));
+        table.row("clear", 1, 0, queue::clear);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 1 << 20, 8 << 20})
+    void anAcknowledgedQueue(int bytes) throws Throwable {
+        byte[] value = new byte[bytes];
+        try (var queue = client.queue("queue", Codec.BYTES).acknowledged(HOUR).open(); Table table = new Table(bytes)) {
+            AtomicReference<Delivery<byte[]>> held = new AtomicReference<>();
+            table.given(() -> holdOne(queue, value));
+            table.row("offer", 1, 1, () -> queue.offer(value));
+            table.row("poll, which receives and acknowledges", 2, 2, queue::poll);
+            table.row("take, likewise", 2, 2, queue::take);
+            table.row("drainTo, likewise", 2, 2, () -> queue.drainTo(new ArrayList<>()));
+            rowsOfLooks(table, queue, value, new byte[bytes - 1]);
+            table.row("receive", 1, 2, () -> held.set(queue.receive(HOUR)));
+            table.given(() -> held.get().release());
+            table.row("receive of a released element", 1, 2, () -> held.set(queue.receive(HOUR)));
+            table.given(() -> {
+                held.get().acknowledge();
+                queue.add(value);
+                held.set(queue.receive(true));
+            });
+            table.row("renew", 1, 0, () -> held.get().renew());
+            table.row("acknowledge", 1, 0, () -> held.get().acknowledge());
+            table.row("release", 1, 0, () -> held.get().release());
         }
         client.destroyQueue("queue");
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {100, 32 << 10, 500 << 10})
+    @EnumSource
+    void aBatchOfAQueue(DeliveryMode delivery) throws Throwable {
+        boolean claims = delivery == DeliveryMode.ACKNOWLEDGED;
+        List<byte[]> values = Collections.nCopies(1000, new byte[100]);
+        QueueOptions options = claims ? QueueOptions.unbounded().acknowledged(HOUR) : QueueOptions.unbounded();
+        try (var queue = client.queue("queue", Codec.BYTES).options(options).open(); Table table = new Table(100 * values.size())) {
+            table.given(() -> {
+                queue.clear();
+                queue.addAll(values);
+            });
+            table.row("addAll", 1, 1, () -> queue.addAll(values));
+            table.row("drainTo", claims ? 2 : 1, claims ? 5 : 3, () -> queue.drainTo(new ArrayList<>()));
+            table.row("iteration", 1, 5, () -> Iterators.size(queue.iterator()));
+            table.row("clear", 1, 0, queue::clear);
+        }
+        client.destroyQueue("queue");
+    }
+
+    /// A job has up to 1 MiB.
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 1 << 20})
     void aWorkQueue(int bytes) throws Throwable {
         byte[] value = new byte[bytes];
         try (var jobs = client.workQueue("jobs", Codec.BYTES).open(); Table table = new Table(bytes)) {
-            AtomicReference<Job<byte[]>> job = new AtomicReference<>();
-            table.given(() -> jobs.add(value));
             table.row("add", 1, 4, () -> jobs.add(value));
+            table.row("add with a delay", 1, 4, () -> jobs.add(value, HOUR));
             table.row("addAll", 1, 4, () -> jobs.addAll(List.of(value)));
+            table.row("submit", 1, 4, () -> jobs.submit(value));
             table.row("counts", 1, 0, jobs::counts);
-            table.row("receive", 1, 2, () -> job.set(jobs.receive(HOUR)));
-            table.row("receive and renew", 2, 2, () -> jobs.receive(HOUR).renew());
-            table.row("receive and release", 2, 2, () -> jobs.receive(HOUR).release());
-            table.row("receive and acknowledge", 2, 2, () -> jobs.receive(HOUR).acknowledge());
+            AtomicLong id = new AtomicLong();
+            table.given(() -> id.set(jobs.submit(value)));
+            table.row("cancel", 1, 0, () -> jobs.cancel(id.get()));
+            table.row("receive", 1, 2, () -> jobs.receive(HOUR));
+            table.row("receive of a batch", 1, 2, () -> jobs.receive(1, HOUR));
+        }
+        client.destroyWorkQueue("jobs");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 32 << 10, 1 << 20})
+    void aJobOfAWorkQueue(int bytes) throws Throwable {
+        try (var jobs = client.workQueue("jobs", Codec.BYTES).open(); Table table = new Table(bytes)) {
+            AtomicReference<Job<byte[]>> job = new AtomicReference<>();
+            Runnable received = () -> {
+                if (job.get() != null && !job.get().acknowledge()) {
+                    jobs.cancel(job.get().id());
+                }
+                jobs.add(new byte[bytes]);
+                job.set(assertDoesNotThrow(() -> jobs.receive(HOUR)));
+            };
+            table.given(received);
+            table.row("scan", 1, 2, () -> jobs.scan().forEach(_ -> { }));
+            table.row("renew", 1, 0, () -> job.get().renew());
+            table.row("release", 1, 0, () -> job.get().release());
+            table.row("acknowledge", 1, 0, () -> job.get().acknowledge());
+            table.row("acknowledgeAll", 1, 0, () -> jobs.acknowledgeAll(List.of(job.get())));
+            table.row("reject", 1, 0, () -> job.get().reject());
+            table.given(() -> {
+                received.run();
+                job.get().reject();
+            });
+            table.row("redrive", 1, 0, () -> jobs.redrive(job.get().id()));
+            table.row("redriveAll", 1, 0, jobs::redriveAll);
+            table.row("deadLetters, and their reasons", 2, 2, () -> jobs.deadLetters().forEach(_ -> { }));
+            table.row("receiveDeadLetter, and its reason", 2, 2, () -> job.set(jobs.receiveDeadLetter(HOUR)));
         }
         client.destroyWorkQueue("jobs");
     }
@@ -185,6 +297,8 @@ final class CostsTest {
             table.row("getAndSet", 1, 0, () -> counter.getAndSet(1));
             table.row("addAndGet", 1, 0, () -> counter.addAndGet(2));
             table.row("compareAndSet", 1, 0, () -> counter.compareAndSet(0, 1));
+            table.row("incrementAndGet", 1, 0, counter::incrementAndGet);
+            table.row("updateAndGet, which runs a function", 2, 0, () -> counter.updateAndGet(value -> value + 1));
         }
         try (Table table = new Table(OVERHEAD_BYTES)) {
             table.row("lock and unlock, which are two operations", 2, 1, () -> {

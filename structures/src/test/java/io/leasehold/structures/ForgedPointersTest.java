@@ -21,6 +21,7 @@ import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.RunSeed;
@@ -183,7 +184,15 @@ public final class ForgedPointersTest implements RunSeed.Reported {
         }
 
         private byte[] queueOperation() {
-            return random.nextBoolean() ? new byte[] {2} : new byte[] {1, 1, 0, 0, 0, 1, 7};
+            byte[] start = new byte[QueueProtocol.PLACE_BYTES];
+            return switch (random.nextInt(8)) {
+                case 0 -> new byte[] {QueueProtocol.TAKE};
+                case 1 -> new byte[] {QueueProtocol.TAKE_ALL, 0, 9};
+                case 2 -> new byte[] {QueueProtocol.DROP};
+                case 3 -> Bytes.concat(new byte[] {QueueProtocol.PAGE}, start, new byte[1]);
+                case 4 -> Bytes.concat(new byte[] {QueueProtocol.REMOVE_EQUAL}, Longs.toByteArray(1), start, new byte[] {0, 0, 0, 1, 7});
+                default -> new byte[] {QueueProtocol.PUT, 1, 0, 0, 0, 1, 7};
+            };
         }
 
         private static byte[] call(Caller caller, byte[]... request) {

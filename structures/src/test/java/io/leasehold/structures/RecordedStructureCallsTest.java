@@ -143,10 +143,42 @@ final class RecordedStructureCallsTest {
         expect(query + "07", "00 01" + PLACE + "00000000");
         expect(query + "08 01", "00 01 00000001 0a");
         expect(query + "09", "00 00000003");
-        expect(query + "06 01", "01");
-        expect(update("06 02"), "00 01" + PLACE + "00000002 00000001 0a 00000001 0b");
-        expect(update("000001f4 06 02").replaceFirst("04", "05"), "00 02" + PLACE + "00000003 00000001 0c");
+        expect(query + "06 0001", "01");
+        expect(update("06 0002"), "00 01" + PLACE + "00000002 00000001 0a 00000001 0b");
+        expect(update("000001f4 06 0002").replaceFirst("04", "05"), "00 02" + PLACE + "00000003 00000001 0c");
         expect(query + "08 00", "00 00");
+    }
+
+    @Test
+    void walksAndRemovalsOfAQueue() {
+        client.queue("recorded", RAW).open();
+        String query = "01 03 0000000000000000";
+        String nowhere = "0000000000000000 00000000";
+        expect("01 01 02" + CODEC, "00" + SERVICE);
+        String segment = expect(update("05 0003 00000001 0a 00000001 0b 00000001 0c"), "00 0003" + PLACE + "00000003").substring(6, 22);
+        expect(query + "0c" + nowhere + "00000001 0b", "00 01" + segment + "00000001");
+        expect(query + "0c" + nowhere + "00000001 0d", "00 00" + nowhere);
+        expect(update("10 0000000000000007" + nowhere + "00000001 0b"), "00 01" + segment + "00000001");
+        expect(update("0f 0000000000000008" + segment + "00000002 0000000000000000"), "00 01");
+        expect(query + "0b" + nowhere + "00", "00" + nowhere + segment + "00000000 2040000000000008 00000000 00018001........ 00000001 0a");
+        expect(query + "11", "01");
+        expect(update("11"), "00 00000001 01");
+        expect(update("12"), "00");
+        expect("01 06", "00 054555455551484c .*");
+    }
+
+    @Test
+    void batchesOfClaims() {
+        client.queue("recorded", RAW).acknowledged(Duration.ofMinutes(1)).open();
+        String noRelease = "0000000000000000";
+        expect("01 01 02" + CODEC, "00" + SERVICE);
+        String segment = expect(update("05 0001 00000001 0a"), "00 0001" + PLACE + "00000001").substring(6, 22);
+        expect("01 03" + SERVICE + "07", "00 01" + segment + "00000000" + noRelease);
+        String claim = segment + "00000000 4040000000000007";
+        expect(update("0d 0002 0000000000000007"),
+                "00 02" + segment + "00000001" + noRelease + claim + "00000000 00008001........ 00000001 0a");
+        expect(update("0e 0001" + claim), "00");
+        expect("01 03" + SERVICE + "0b 0000000000000000 00000000 01", "00 0000000000000000 00000000");
     }
 
     @Test

@@ -6,10 +6,12 @@ import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +81,7 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
 
             @Override
             public void acknowledge(List<Taken<E>> elements) {
-                Objects.requireNonNull(source).run(queue -> queue.scan().takeAll(elements.stream().map(Taken::inQueue).toList()));
+                Objects.requireNonNull(source).run(queue -> queue.path().acknowledge(elements.stream().map(Taken::inQueue).toList()));
             }
         };
     }
@@ -129,6 +131,16 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
     @Override
     public boolean isEmpty() {
         return calls.call(queue -> queue.path().isEmpty());
+    }
+
+    @Override
+    public Optional<Boolean> trySearch(byte[] encoding, boolean removes) {
+        return calls.call(queue -> queue.path().trySearch(encoding, removes));
+    }
+
+    @Override
+    public boolean tryClear(BulkChange bulk) {
+        return calls.call(queue -> queue.path().tryClear(bulk));
     }
 
     @Override

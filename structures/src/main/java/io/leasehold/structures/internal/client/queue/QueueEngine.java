@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.client.queue;
 
 import com.google.common.base.Preconditions;
-import com.google.common.base.Suppliers;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
@@ -13,7 +12,6 @@ import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.queue.called.CalledQueue;
 import io.leasehold.structures.internal.client.queue.onesided.OneSidedQueue;
-import io.leasehold.structures.internal.client.queue.onesided.QueueScan;
 import io.leasehold.structures.internal.client.queue.path.QueuePath;
 import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
@@ -29,7 +27,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the operations of a queue on one memory. Thread-safe.
@@ -54,20 +51,15 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         if (!link.isChosen()) {
             path = oneSided();
         } else if (!link.isComplete()) {
-            path = shortCalls();
+            path = new ShortCalls<>(link, state, codec, oneSided());
         } else {
-            Supplier<QueuePath<E>> rest = state.shape().isAcknowledged() ? Suppliers.memoize(this::shortCalls) : this::oneSided;
-            path = new CalledQueue<>(memory, link, state, codec, rest);
+            path = new CalledQueue<>(memory, link, state, codec, this::oneSided);
         }
     }
 
     private OneSidedQueue<E> oneSided() {
         return Objects.requireNonNull(
                 oneSided.updateAndGet(made -> made != null ? made : new OneSidedQueue<>(memory, state, codec, timeout)));
-    }
-
-    private QueuePath<E> shortCalls() {
-        return new ShortCalls<>(link, state, codec, oneSided());
     }
 
     /// Opens the queue in `memory`, and creates it if there is none.
@@ -82,7 +74,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         shape.requireCodec(name, codec.name());
         shape = configured(memory, name, shape, wanted, timeout);
         CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
-        return new QueueEngine<>(memory, new QueueState(shape, memory), codec, link, timeout, null);
+        return new QueueEngine<>(memory, new QueueState(shape, memory, timeout), codec, link, timeout, null);
     }
 
     private static QueueShape configured(Memory memory, String name, QueueShape found, QueueShape.Wanted wanted, TimeLimit timeout) {
@@ -146,11 +138,6 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
     /// The path that the attachment has chosen.
     QueuePath<E> path() {
         return path;
-    }
-
-    /// Iterators and removals use verbs on either path.
-    public QueueScan<E> scan() {
-        return oneSided().scan();
     }
 
     /// See [QueueState#nextTag()].

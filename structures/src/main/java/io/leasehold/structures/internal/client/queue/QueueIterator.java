@@ -2,23 +2,23 @@ package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Pinned;
-import io.leasehold.structures.internal.client.queue.onesided.QueueScan;
-import io.leasehold.structures.internal.client.queue.onesided.Segments;
+import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayDeque;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /// Walks over the elements that wait, in order: weakly consistent. An element that waits from before the first step to after the
-/// last is returned once, one that comes or goes meanwhile at most once. Holds no lease between steps. Three round trips for
-/// every 64 elements. For one thread.
+/// last is returned once, one that comes or goes meanwhile at most once. Holds no lease between steps. A page takes one call, or
+/// three one-sided round trips. For one thread.
 public final class QueueIterator<E> implements QueueStore.Cursor<E> {
     private final Pinned<QueueEngine<E>> queue;
     private final boolean withClaimed;
-    private final ArrayDeque<QueueScan.Waiting<E>> ahead = new ArrayDeque<>();
-    /// Where to look on; `null` at the end.
-    private Segments.@Nullable Place next = new Segments.Place(0, 0);
-    private QueueScan.@Nullable Waiting<E> last;
+    private final ArrayDeque<QueuePage.Waiting<E>> ahead = new ArrayDeque<>();
+    private long nextSegment;
+    private int nextPosition;
+    private boolean isAtEnd;
+    private QueuePage.@Nullable Waiting<E> last;
 
     public QueueIterator(EngineRunner<QueueEngine<E>> calls, boolean withClaimed) {
         this.withClaimed = withClaimed;
@@ -27,11 +27,12 @@ public final class QueueIterator<E> implements QueueStore.Cursor<E> {
 
     @Override
     public boolean hasNext() {
-        while (ahead.isEmpty() && next != null) {
-            Segments.Place from = next;
-            QueueScan.Found<E> found = queue.call(engine -> engine.scan().find(from, withClaimed));
-            ahead.addAll(found.elements());
-            next = found.next();
+        while (ahead.isEmpty() && !isAtEnd) {
+            QueuePage<E> page = queue.call(engine -> engine.path().page(nextSegment, nextPosition, withClaimed));
+            ahead.addAll(page.entries());
+            nextSegment = page.nextSegment();
+            nextPosition = page.nextPosition();
+            isAtEnd = nextSegment == 0;
         }
         return !ahead.isEmpty();
     }
@@ -47,11 +48,11 @@ public final class QueueIterator<E> implements QueueStore.Cursor<E> {
 
     @Override
     public boolean removeLast() {
-        QueueScan.Waiting<E> element = last;
+        QueuePage.Waiting<E> element = last;
         if (element == null) {
             throw new IllegalStateException("next() has not been called, or its element has been removed");
         }
         last = null;
-        return queue.call(engine -> engine.scan().remove(element.place()));
+        return queue.call(engine -> engine.path().remove(element.place()));
     }
 }

@@ -2,14 +2,20 @@ package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.Stored;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Predicate;
 
 /// Finds and removes elements anywhere in a queue, including those that the handle took and could not deliver. Thread-safe.
 public final class QueueSearch<E> {
+    private static final int REPLACEMENT = 0xFFFD;
+
     private final QueueStore<E> store;
     private final Collection<E> undelivered;
     private final Equality<E> equality;
@@ -22,17 +28,36 @@ public final class QueueSearch<E> {
     }
 
     public boolean contains(Object element) {
-        Predicate<Stored<E>> isEqual = equality.to(element);
-        boolean isFound = undelivered.stream().map(this::stored).anyMatch(isEqual);
-        QueueStore.Cursor<E> waiting = store.cursor();
-        while (!isFound && waiting.hasNext()) {
-            isFound = isEqual.test(waiting.nextStored());
-        }
-        return isFound;
+        return trySearch(element, false).orElseGet(() -> {
+            Predicate<Stored<E>> isEqual = equality.to(element);
+            boolean isFound = undelivered.stream().map(this::stored).anyMatch(isEqual);
+            QueueStore.Cursor<E> waiting = store.cursor();
+            while (!isFound && waiting.hasNext()) {
+                isFound = isEqual.test(waiting.nextStored());
+            }
+            return isFound;
+        });
     }
 
     public boolean removeFirst(Object element) {
-        return remove(equality.to(element), 1);
+        return trySearch(element, true).orElseGet(() -> remove(equality.to(element), 1));
+    }
+
+    /// The node can only compare bytes, so it searches only for an element that no other encoding equals.
+    @SuppressWarnings("unchecked") // The element has the type of the codec.
+    private Optional<Boolean> trySearch(Object element, boolean removes) {
+        Codec<E> codec = equality.codec();
+        boolean hasOneEncoding = switch (element) {
+            // Malformed bytes decode to the replacement character, and the codec refuses an unpaired surrogate.
+            case String text -> codec.equals(Codec.UTF_8) && text.indexOf(REPLACEMENT) < 0
+                    && StandardCharsets.UTF_8.newEncoder().canEncode(text);
+            case byte[] _ -> codec.equals(Codec.BYTES);
+            case Integer _ -> codec.equals(Codec.INT);
+            case Long _ -> codec.equals(Codec.LONG);
+            case UUID _ -> codec.equals(Codec.UUID_16);
+            default -> false;
+        };
+        return hasOneEncoding && undelivered.isEmpty() ? store.trySearch(ArrayCodec.view(codec, (E) element), removes) : Optional.empty();
     }
 
     public boolean removeIf(Predicate<? super E> filter) {

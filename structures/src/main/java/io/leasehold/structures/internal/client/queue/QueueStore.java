@@ -3,10 +3,12 @@ package io.leasehold.structures.internal.client.queue;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,18 @@ public interface QueueStore<E> extends Share.Store {
     long count();
 
     boolean isEmpty();
+
+    /// Has the node look for the first waiting element with this encoding, and remove that if it `removes`.
+    ///
+    /// @return whether there was one; nothing if the queue is unchanged, and the caller has to iterate
+    default Optional<Boolean> trySearch(byte[] encoding, boolean removes) {
+        return Optional.empty();
+    }
+
+    /// Has the node drop the elements that wait, and returns false if the caller has to take the rest.
+    default boolean tryClear(BulkChange bulk) {
+        return false;
+    }
 
     default Cursor<E> cursor() {
         return cursor(false);

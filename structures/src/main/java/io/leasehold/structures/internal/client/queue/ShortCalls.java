@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.queue.called.CalledQueue;
 import io.leasehold.structures.internal.client.queue.onesided.OneSidedQueue;
 import io.leasehold.structures.internal.client.queue.onesided.Segments;
+import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.client.queue.path.QueuePath;
 import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
@@ -140,6 +141,21 @@ final class ShortCalls<E> implements QueuePath<E> {
         ByteBuffer results = !isReady(1) ? null : call(CallLink.newRequest(true, 1 + QueueProtocol.PLACE_BYTES + 2 * Long.BYTES)
                 .put(QueueProtocol.CHANGE).putLong(place.segment()).putInt(place.position()).putLong(place.hold()).putLong(to));
         return results == null ? verbs.change(place, to) : results.get() != 0;
+    }
+
+    @Override
+    public void acknowledge(List<ElementPlace> places) {
+        verbs.acknowledge(places);
+    }
+
+    @Override
+    public QueuePage<E> page(long segment, int position, boolean withClaimed) {
+        return verbs.page(segment, position, withClaimed);
+    }
+
+    @Override
+    public boolean remove(ElementPlace place) {
+        return verbs.remove(place);
     }
 
     @Override

@@ -35,7 +35,7 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
     public static final int CAPACITY_AT = 8;
     static final int SLOTS_AT = 12;
     static final int DELIVERY_AT = 16;
-    static final int VISIBILITY_AT = 24;
+    public static final int VISIBILITY_AT = 24;
     public static final int FIRST_AT = 64;
     public static final int HEAD_AT = 128;
     public static final int TAIL_AT = 192;

@@ -6,29 +6,27 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
-import io.leasehold.structures.internal.format.queue.QueueSlot;
-import io.leasehold.structures.internal.format.queue.RunBuffer;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.format.queue.SlotPage;
-import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Looks at the elements that wait in a queue, by the rules of `QueueScan`. It changes nothing. Not thread-safe.
 final class ResidentLook {
     /// A look at more slots would keep other calls waiting, so it is left to the client.
-    private static final int SLOTS_MAX = 64 << 10;
+    private static final int SLOTS_MAX = 256 << 10;
     private static final int FIRST_PAGE_SLOTS = 16;
     private static final int PAGE_SLOTS = 1024;
-    private static final int ATTEMPTS_MAX = 32;
 
     private final ResidentMemory memory;
     private final ResidentSegments segments;
     private final SegmentLayout layout;
     private final boolean isAcknowledged;
-    private final RunBuffer block;
+    private final ElementCopier copier;
+    private final ResidentLength length;
 
     // Where the look goes on, and how much it may still read.
     private long segment;
@@ -36,12 +34,13 @@ final class ResidentLook {
     private int slotsLeft;
     private @Nullable ElementPlace front;
 
-    ResidentLook(ResidentMemory memory, ResidentSegments segments, boolean isAcknowledged, RunBuffer block) {
+    ResidentLook(ResidentMemory memory, ResidentSegments segments, boolean isAcknowledged, ElementCopier copier, ResidentLength length) {
         this.memory = memory;
         this.segments = segments;
         layout = segments.layout;
         this.isAcknowledged = isAcknowledged;
-        this.block = block;
+        this.copier = copier;
+        this.length = length;
     }
 
     private void begin() {
@@ -80,8 +79,45 @@ final class ResidentLook {
         return segment != 0;
     }
 
+    /// Shows the elements that wait from a place on to `visitor`, until that returns false or the walk has become too long for a call.
+    /// The place may have been recycled since it was known; then the walk begins with the first element.
+    void walk(long fromSegment, int fromPosition, boolean withClaimed, Predicate<ElementPlace> visitor) {
+        begin();
+        if (fromSegment != 0 && SegmentLayout.distance(segment, fromSegment) >= 0) {
+            segments.requireSlot(fromPosition);
+            segment = fromSegment;
+            position = fromPosition;
+        }
+        for (int slots = FIRST_PAGE_SLOTS; slots <= slotsLeft; slots = Math.min(PAGE_SLOTS, layout.slots())) {
+            SlotPage page = page(slots);
+            BitSet waiting = page.waiting(position, withClaimed);
+            for (int at = waiting.nextSetBit(0); at >= 0; at = waiting.nextSetBit(at + 1)) {
+                if (!visitor.test(page.place(at))) {
+                    position = at;
+                    return;
+                }
+            }
+            if (!pass(page)) {
+                segment = 0;
+                position = 0;
+                return;
+            }
+        }
+    }
+
+    /// Appends the place where the last [#walk] has stopped.
+    void putPlace(GrowingBuffer results) {
+        results.room(QueueProtocol.PLACE_BYTES).putLong(segment).putInt(position);
+    }
+
     int count() {
         begin();
+        ResidentSegments.Cursor tail = segments.tail;
+        tail.update();
+        long known = tail.isAtEnd() && segments.successor(tail.segment) != 0 ? ResidentLength.UNKNOWN : length.between();
+        if (known != ResidentLength.UNKNOWN) {
+            return (int) Math.min(known, Integer.MAX_VALUE);
+        }
         if ((long) SegmentLayout.distance(segment, memory.word(memory.root() + QueueShape.TAIL_AT)) * layout.slots() > SLOTS_MAX) {
             throw new Declined("the queue is too long for a call");
         }
@@ -107,6 +143,11 @@ final class ResidentLook {
         long between = layout.between(segment, position, tail.segment, tail.position);
         if (between < capacity) {
             return (int) (capacity - Math.max(0, between));
+        }
+        if (!segments.head.isAtEnd() && length.between() != ResidentLength.UNKNOWN) {
+            // If a client takes this element meanwhile, a watch for the word that it had ends at once.
+            front = new ElementPlace(segment, position, 0, 0, 0);
+            return 0;
         }
         if (between > SLOTS_MAX) {
             throw new Declined("the queue is too long for a call");
@@ -138,7 +179,7 @@ final class ResidentLook {
 
     /// Writes the results of `QueueProtocol.FIRST`.
     void putFirst(boolean withElement, GrowingBuffer results) {
-        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+        for (int attempt = 0; attempt < ResidentSegments.ATTEMPTS_MAX; attempt++) {
             ElementPlace place = first();
             if (place == null || !withElement) {
                 results.room(1).put((byte) (place == null ? 0 : 1));
@@ -171,17 +212,14 @@ final class ResidentLook {
 
     /// Returns false if a client has taken the element meanwhile.
     private boolean tryPut(ElementPlace place, GrowingBuffer results) {
-        int blockBytes = QueueSlot.lengthBytes(place.run());
-        if (blockBytes > QueueProtocol.ELEMENT_BYTES_MAX + Memory.GRANULE || !results.tryRoom(blockBytes)) {
-            throw new Declined("the block is too long for a call");
-        }
-        block.read(memory, place.segment(), place.run());
-        block.select(place.index());
+        int start = results.bytes().position();
+        results.room(1).put((byte) 1);
+        copier.putBytes(place, results);
         position = place.position();
         if (!page(1).waiting(position).get(position)) {
+            results.bytes().position(start);
             return false;
         }
-        block.putElement(results.room(1 + Integer.BYTES + block.elementBytes()).put((byte) 1).putInt(block.elementBytes()));
         return true;
     }
 }

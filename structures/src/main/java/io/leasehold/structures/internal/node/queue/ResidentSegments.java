@@ -3,16 +3,24 @@ package io.leasehold.structures.internal.node.queue;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.events.StructureEvents;
+import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Memory;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /// Maintains the list of a queue's segments in the node's memory, by the rules of `Segments`. Not thread-safe.
 final class ResidentSegments {
-    /// Clients may have left more, which later operations recycle.
+    /// Tags let a client recognise its own CAS after a lost response. The engine loses none.
+    static final long TAG = 0;
+    /// An operation that loses so many races is left to its client, which can ask for its turn.
+    static final int ATTEMPTS_MAX = 32;
+    /// No call takes more elements.
+    static final int BATCH_SLOTS_MAX = 16 << 10;
+    /// An operation recycles so many segments besides those that a batch can pass. Clients may have left more, for later operations.
     private static final int RECYCLED_MAX = 4;
 
     private final ResidentMemory memory;
@@ -69,6 +77,62 @@ final class ResidentSegments {
         layout = new SegmentLayout(shape.slots());
     }
 
+    /// The engine cannot pause for a client that asks for its turn, so its callers do that one-sidedly; see `Turns`.
+    void requireTurn(int at) {
+        if (memory.word(memory.root() + at) != 0) {
+            throw new Declined("a client asks for its turn");
+        }
+    }
+
+    static void requireAttempt(int attempts) {
+        if (attempts >= ATTEMPTS_MAX) {
+            throw new Declined("other clients keep taking the first element");
+        }
+    }
+
+    void requireSlot(int position) {
+        if (position < 0 || position >= layout.slots()) {
+            throw new Declined("the segment has no such slot");
+        }
+    }
+
+    /// Where the run begins that has an element at `position`; -1 if nothing has been put there.
+    int runAt(long segment, int position) {
+        for (int at = position; at >= 0 && at > position - QueueSlot.RUN_MAX; at--) {
+            long run = memory.word(layout.run(segment, at));
+            if (run != 0) {
+                return at + QueueSlot.runCount(run) > position ? at : -1;
+            }
+        }
+        return -1;
+    }
+
+    /// The element at `position`; `null` if nothing has been put there.
+    @Nullable ElementPlace place(long segment, int position) {
+        int runAt = runAt(segment, position);
+        return runAt < 0 ? null : new ElementPlace(segment, position, memory.word(layout.hold(segment, position)), runAt,
+                memory.word(layout.run(segment, runAt)));
+    }
+
+    /// Moves the head to the first element that is left, and returns that; `null` if there is none.
+    @Nullable ElementPlace firstLeft() {
+        for (int attempts = 0; ; requireAttempt(++attempts)) {
+            head.update();
+            if (head.isAtEnd()) {
+                long next = successor(head.segment);
+                if (next == 0) {
+                    return null;
+                }
+                advanceHead(next);
+            } else {
+                ElementPlace place = place(head.segment, head.position);
+                if (place == null || QueueSlot.isLeft(place.hold())) {
+                    return place;
+                }
+            }
+        }
+    }
+
     /// The pointer to the next segment, or 0.
     long successor(long segment) {
         long next = memory.word(layout.next(segment));
@@ -102,7 +166,7 @@ final class ResidentSegments {
 
     /// Moves the head on to `next`, and the tail before it if that lags. Whoever does so recycles, so this is left to a client while the
     /// oldest segment lies on another node.
-    void advanceHead(long next) {
+    private void advanceHead(long next) {
         if (Memory.node(SegmentLayout.address(memory.word(memory.root() + QueueShape.FIRST_AT))) != Memory.node(memory.root())) {
             throw new Declined("a segment on another node has yet to be recycled");
         }
@@ -115,14 +179,26 @@ final class ResidentSegments {
         return SegmentLayout.distance(memory.word(memory.root() + QueueShape.FIRST_AT), segment) >= 0;
     }
 
-    void retireBlock(long segment, long run) {
+    /// Whether `segment` has not been recycled, and is not behind that of the head.
+    boolean isUpToHead(long segment) {
+        return holds(segment) && SegmentLayout.distance(segment, memory.word(memory.root() + QueueShape.HEAD_AT)) >= 0;
+    }
+
+    /// Gives back the block of a run of which one CAS has taken `count` elements, unless that is done with its segment.
+    void retireIfHeavy(long segment, long run, int count) {
+        if (count == QueueSlot.runCount(run) && QueueSlot.isHeavy(run)) {
+            retireBlock(segment, run);
+        }
+    }
+
+    private void retireBlock(long segment, long run) {
         memory.retire(SegmentLayout.addressOfBlock(segment, run), QueueSlot.lengthBytes(run));
     }
 
     /// Recycles the segments before the head whose elements are all taken. It does not decline, since its caller has an element in hand.
     void recycle() {
         try {
-            for (int i = 0; i < RECYCLED_MAX && recycleFirst(); i++) {
+            for (int i = 0; i < RECYCLED_MAX + BATCH_SLOTS_MAX / layout.slots() && recycleFirst(); i++) {
                 memory.pause();
             }
         } catch (Declined _) {

@@ -20,13 +20,13 @@ final class ResidentTail {
     private final RunBuffer block;
     private final ResidentLook look;
 
-    ResidentTail(ResidentMemory memory, QueueShape shape, ResidentSegments segments, ResidentLook look) {
+    ResidentTail(ResidentMemory memory, ResidentSegments segments, ResidentLook look, RunBuffer block) {
         this.look = look;
         this.memory = memory;
         this.segments = segments;
         tail = segments.tail;
         layout = segments.layout;
-        block = new RunBuffer(shape.codecId());
+        this.block = block;
     }
 
     /// Tries to put the first of `count` elements, as one run.
@@ -47,12 +47,12 @@ final class ResidentTail {
         if (most == 0) {
             return FULL;
         }
-        int bytes = block.build(elements, elements.position(), most);
+        int bytes = RunBuffer.lengthOf(elements, most);
         if (!isAtHand(HeapKind.DATA, bytes) || (tail.isAtEnd() && !isAtHand(HeapKind.INDEX, layout.bytes()))) {
             return 0;
         }
         long address = memory.allocate(HeapKind.DATA, bytes);
-        block.write(memory, address);
+        block.write(address, elements, most);
         long run = QueueSlot.run(SegmentLayout.blockAt(address), bytes, most);
         if (tail.isAtEnd() ? append(run) : memory.compareAndSet(layout.run(tail.segment, tail.position), 0, run)) {
             tail.position += most;
@@ -60,10 +60,6 @@ final class ResidentTail {
         }
         memory.retire(address, bytes);
         return 0;
-    }
-
-    void trim() {
-        block.trim();
     }
 
     /// Otherwise it reserves the memory, after which the tail may be elsewhere.

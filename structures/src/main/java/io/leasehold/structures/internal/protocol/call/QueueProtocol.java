@@ -11,18 +11,29 @@ package io.leasehold.structures.internal.protocol.call;
 /// ```
 /// A 0.2.0 node knows only the first two, and only for a queue without acknowledged delivery.
 ///
-/// A complete node also takes these, with longer elements. The last four are queries. `TakeAll` and `Probe` are not for acknowledged
-/// delivery.
+/// A complete node also takes these, with longer elements. `TakeAll` is not for acknowledged delivery, and `ClaimAll` and `AckAll` are for
+/// no other. Only with that delivery does a head have `released`, which is the count of releases whose elements the node has found.
 ///
 /// ```
-/// PutAll  = 5:u8 count:u16 element:bytes*           results = published:u16 place [front]
-/// TakeAll = 6:u8 most:u8                            results = outcome:u8 place element:bytes*
-/// Probe   = 7:u8                                    results = outcome:u8 place        only EMPTY is sure
-/// First   = 8:u8 withElement:u8                     results = waits:u8 [element:bytes]
-/// Count   = 9:u8                                    results = waiting:u32
-/// Front   = 10:u8                                   results = [front]
-/// front   = place hold:u64                          the first element, if the queue is full
+/// PutAll      = 5:u8 count:u16 element:bytes*            results = published:u16 place [front]
+/// TakeAll     = 6:u8 most:u16                            results = head element:bytes*
+/// Probe       = 7:u8                                     results = head                       only EMPTY is sure
+/// First       = 8:u8 withElement:u8                      results = waits:u8 [element:bytes]
+/// Count       = 9:u8                                     results = waiting:u32
+/// Front       = 10:u8                                    results = [front]
+/// Page        = 11:u8 from:place withClaimed:u8          results = next:place entry*
+/// Find        = 12:u8 from:place element:bytes           results = isFound:u8 next:place
+/// ClaimAll    = 13:u8 most:u16 tag:u64                   results = head entry*
+/// AckAll      = 14:u8 count:u16 (place expected:u64)*    results =
+/// Remove      = 15:u8 tag:u64 place expected:u64         results = isMade:u8
+/// RemoveEqual = 16:u8 tag:u64 from:place element:bytes   results = isFound:u8 next:place
+/// Drop        = 17:u8                                    results = dropped:u32 isLast:u8
+/// Upgrade     = 18:u8                                    results =                            to the format for elements over 1 MiB
+/// head        = outcome:u8 place [released:u64]
+/// front       = place hold:u64                           the first element, if the queue is full
+/// entry       = place hold:u64 runAt:u32 run:u64 element:bytes
 /// ```
+/// The operations from `Probe` to `Find` are queries. A walk begins at segment 0, and has ended when it is told to go on there.
 public final class QueueProtocol {
     public static final byte PUT = 1;
     public static final byte TAKE = 2;
@@ -34,8 +45,19 @@ public final class QueueProtocol {
     public static final byte FIRST = 8;
     public static final byte COUNT = 9;
     public static final byte FRONT = 10;
-    /// The longest element in a call to a complete node. A longer one needs a later format of the queue.
-    public static final int ELEMENT_BYTES_MAX = 1 << 20;
+    public static final byte PAGE = 11;
+    public static final byte FIND = 12;
+    public static final byte CLAIM_ALL = 13;
+    public static final byte ACK_ALL = 14;
+    public static final byte REMOVE = 15;
+    public static final byte REMOVE_EQUAL = 16;
+    public static final byte DROP = 17;
+    public static final byte UPGRADE = 18;
+
+    /// The longest element in a call to a complete node.
+    public static final int ELEMENT_BYTES_MAX = StructureCalls.VALUE_BYTES_MAX;
+    /// Results take no further element after so many bytes.
+    public static final int RESULTS_FULL_BYTES = 256 << 10;
 
     public static final byte EMPTY = 0;
     public static final byte TAKEN = 1;
@@ -48,5 +70,9 @@ public final class QueueProtocol {
     public static final int CLAIM_BYTES = Integer.BYTES + 2 * Long.BYTES;
 
     private QueueProtocol() {
+    }
+
+    public static boolean isQuery(byte type) {
+        return type >= PROBE && type <= FIND;
     }
 }

@@ -1,9 +1,11 @@
 package io.leasehold.structures.internal.client.queue.called;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Bytes;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.client.queue.path.QueuePath;
 import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
@@ -11,6 +13,8 @@ import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
@@ -19,28 +23,33 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The path of a handle that calls a complete node. It holds no lease, and `QueueService` is the other end.
 ///
-/// It leaves to another path the claims of acknowledged delivery, and what the node declines: an element over 1 MiB, a segment at another
-/// node, the count of a very long queue, and the report of an outage, a refusal or damage.
+/// It leaves to another path what the node declines: an element over 16 MiB, a segment at another node, the count of a very long queue, a
+/// race with one-sided clients that it keeps losing, and the report of an outage, a refusal or damage.
 public final class CalledQueue<E> implements QueuePath<E> {
     /// A request takes no further element after so many bytes.
     private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
     /// The node holds the `take` of a busy consumer for about as long as any may be in flight. It cannot tell that a host has failed, so a
     /// longer wait would hand elements to consumers that are gone.
     private static final long HOLD_NANOS = 500_000;
+    /// A place with the word that is expected there.
+    private static final int SLOT_BYTES = QueueProtocol.PLACE_BYTES + Long.BYTES;
 
     private final Memory memory;
     private final CallLink link;
     private final QueueState state;
     private final Codec<E> codec;
     private final SegmentLayout layout;
+    private final CalledWalks<E> walks;
     private final Supplier<? extends QueuePath<E>> rest;
     /// A producer that has found the queue full only reads until that changes, so an outage leaves no waiting producer in doubt.
     private volatile boolean wasFull;
@@ -58,6 +67,7 @@ public final class CalledQueue<E> implements QueuePath<E> {
         this.state = state;
         this.codec = codec;
         this.rest = rest;
+        walks = new CalledWalks<>(link, state, codec);
         layout = new SegmentLayout(state.shape().slots());
     }
 
@@ -102,6 +112,10 @@ public final class CalledQueue<E> implements QueuePath<E> {
                 // The one-sided engine checks the lengths of those that it puts together before it puts any.
                 return Put.DECLINED;
             }
+            if (element.length > FormatUpgrade.RELEASED_VALUE_BYTES_MAX) {
+                state.upgrade().requireFor(memory, element.length,
+                        () -> update(CallLink.newRequest(true, 1).put(QueueProtocol.UPGRADE)) != null);
+            }
             encoded.add(element);
             bytes += element.length;
         }
@@ -124,7 +138,9 @@ public final class CalledQueue<E> implements QueuePath<E> {
         boolean isFull = results.hasRemaining();
         if (isFull) {
             long segment = results.getLong();
-            front = watching(segment, layout.hold(segment, results.getInt()), results.getLong());
+            long address = layout.hold(segment, results.getInt());
+            long hold = results.getLong();
+            front = () -> watching(segment, address, hold);
         }
         if (wasFull != isFull) {
             wasFull = isFull;
@@ -133,8 +149,8 @@ public final class CalledQueue<E> implements QueuePath<E> {
     }
 
     /// Another segment may lie there by the time that the node compares, so the serial number is watched too.
-    private Supplier<Map<Long, Long>> watching(long segment, long address, long word) {
-        return () -> Map.of(address, word, layout.serialAddress(segment), SegmentLayout.serial(segment));
+    private Map<Long, Long> watching(long segment, long address, long word) {
+        return new HashMap<>(Map.of(address, word, layout.serialAddress(segment), SegmentLayout.serial(segment)));
     }
 
     /// The node keeps declining while a cluster's queue goes on at another node.
@@ -147,7 +163,7 @@ public final class CalledQueue<E> implements QueuePath<E> {
 
     @Override
     public boolean take(int most, long waitNanos, List<Taken<E>> harvest) {
-        ByteBuffer results = state.shape().isAcknowledged() || !link.isReady(true, 1) ? null : orBackOff(askForElements(most, waitNanos));
+        ByteBuffer results = !link.isReady(true, 1) ? null : orBackOff(askForElements(most, waitNanos));
         boolean isLast;
         if (results == null) {
             vacancy = rest.get()::vacancy;
@@ -156,15 +172,24 @@ public final class CalledQueue<E> implements QueuePath<E> {
             isLast = results.get() != QueueProtocol.TAKEN;
             long segment = results.getLong();
             int position = results.getInt();
-            vacancy = !isLast ? Map::of
-                    : watching(segment, position >= layout.slots() ? layout.next(segment) : layout.run(segment, position), 0);
+            boolean claims = state.shape().isAcknowledged();
+            long released = claims ? results.getLong() : 0;
+            vacancy = !isLast ? Map::of : () -> vacancyAt(segment, position, released);
             while (results.hasRemaining()) {
-                harvest.add(decode(codec, results, null));
+                harvest.add(decode(codec, results, claims ? ElementPlace.get(results) : null));
             }
             link.recycle(results);
         }
         state.noteTake(!harvest.isEmpty());
         return isLast;
+    }
+
+    private Map<Long, Long> vacancyAt(long segment, int position, long released) {
+        Map<Long, Long> words = watching(segment, position >= layout.slots() ? layout.next(segment) : layout.run(segment, position), 0);
+        if (state.shape().isAcknowledged()) {
+            words.put(memory.root() + QueueShape.RELEASED_AT, released);
+        }
+        return words;
     }
 
     /// A consumer only reads until it has seen an element, so an outage leaves no waiting consumer in doubt.
@@ -176,14 +201,64 @@ public final class CalledQueue<E> implements QueuePath<E> {
             return results;
         }
         boolean holds = !probes && waitNanos > 0;
-        ByteBuffer request = holds ? CallLink.newWait(Math.min(waitNanos, HOLD_NANOS), 2) : CallLink.newRequest(true, 2);
-        request.put(QueueProtocol.TAKE_ALL).put((byte) Math.min(most, QueueSlot.RUN_MAX));
+        boolean claims = state.shape().isAcknowledged();
+        int bytes = 1 + Short.BYTES + (claims ? Long.BYTES : 0);
+        ByteBuffer request = holds ? CallLink.newWait(Math.min(waitNanos, HOLD_NANOS), bytes) : CallLink.newRequest(true, bytes);
+        request.put(claims ? QueueProtocol.CLAIM_ALL : QueueProtocol.TAKE_ALL).putShort((short) Math.min(most, StructureCalls.BATCH_MAX));
+        if (claims) {
+            request.putLong(state.nextTag());
+        }
         return holds ? link.callToWait(request) : link.call(request, true);
+    }
+
+    private @Nullable ByteBuffer update(ByteBuffer request) {
+        return link.isReady(true, 1) ? orBackOff(link.call(request, true)) : null;
+    }
+
+    private static ByteBuffer putSlot(ByteBuffer request, ElementPlace place) {
+        return request.putLong(place.segment()).putInt(place.position()).putLong(place.hold());
     }
 
     @Override
     public boolean change(ElementPlace place, long to) {
-        return rest.get().change(place, to);
+        ByteBuffer results = update(putSlot(CallLink.newRequest(true, 1 + SLOT_BYTES + Long.BYTES).put(QueueProtocol.CHANGE), place)
+                .putLong(to));
+        return results != null ? results.get() != 0 : rest.get().change(place, to);
+    }
+
+    @Override
+    public void acknowledge(List<ElementPlace> places) {
+        for (List<ElementPlace> batch : Lists.partition(places, StructureCalls.BATCH_MAX)) {
+            ByteBuffer request = CallLink.newRequest(true, 1 + Short.BYTES + batch.size() * SLOT_BYTES).put(QueueProtocol.ACK_ALL)
+                    .putShort((short) batch.size());
+            batch.forEach(place -> putSlot(request, place));
+            if (update(request) == null) {
+                Lists.partition(batch, QueueSlot.RUN_MAX).forEach(rest.get()::acknowledge);
+            }
+        }
+    }
+
+    @Override
+    public QueuePage<E> page(long segment, int position, boolean withClaimed) {
+        QueuePage<E> page = walks.page(segment, position, withClaimed);
+        return page != null ? page : rest.get().page(segment, position, withClaimed);
+    }
+
+    @Override
+    public boolean remove(ElementPlace place) {
+        ByteBuffer results = update(
+                putSlot(CallLink.newRequest(true, 1 + Long.BYTES + SLOT_BYTES).put(QueueProtocol.REMOVE).putLong(state.nextTag()), place));
+        return results != null ? results.get() != 0 : rest.get().remove(place);
+    }
+
+    @Override
+    public Optional<Boolean> trySearch(byte[] encoding, boolean removes) {
+        return walks.trySearch(encoding, removes);
+    }
+
+    @Override
+    public boolean tryClear(BulkChange bulk) {
+        return walks.tryClear(bulk);
     }
 
     @Override

@@ -2,14 +2,13 @@ package io.leasehold.structures.internal.client.queue.onesided;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.client.queue.path.QueuePath;
 import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueRoot;
-import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.RunBlocks;
-import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -23,7 +22,6 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     private final QueueState state;
     private final Segments segments;
     private final RunBlocks<E> blocks;
-    private final FormatUpgrade upgrade;
     private final TimeLimit timeout;
     private final Room room;
     private final QueueTail tail;
@@ -31,15 +29,13 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     private final QueueScan<E> scan;
 
     public OneSidedQueue(Memory memory, QueueState state, Codec<E> codec, TimeLimit timeout) {
-        this(state, new Segments(memory, state), new RunBlocks<>(codec, state.shape().codecId()),
-                new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout), timeout);
+        this(state, new Segments(memory, state), new RunBlocks<>(codec, state.shape().codecId()), timeout);
     }
 
-    private OneSidedQueue(QueueState state, Segments segments, RunBlocks<E> blocks, FormatUpgrade upgrade, TimeLimit timeout) {
+    private OneSidedQueue(QueueState state, Segments segments, RunBlocks<E> blocks, TimeLimit timeout) {
         this.state = state;
         this.segments = segments;
         this.blocks = blocks;
-        this.upgrade = upgrade;
         this.timeout = timeout;
         room = new Room(segments);
         tail = new QueueTail(segments, room, timeout);
@@ -49,7 +45,7 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
 
     /// The same queue on another memory, with the hints of this one.
     public OneSidedQueue<E> on(Memory memory) {
-        OneSidedQueue<E> next = new OneSidedQueue<>(state, new Segments(memory, segments), blocks, upgrade, timeout);
+        OneSidedQueue<E> next = new OneSidedQueue<>(state, new Segments(memory, segments), blocks, timeout);
         next.tail.continueFrom(tail);
         next.head.continueFrom(head);
         return next;
@@ -57,10 +53,6 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
 
     public Sweeper sweeper() {
         return new QueueSweeper(segments, timeout);
-    }
-
-    public QueueScan<E> scan() {
-        return scan;
     }
 
     public QueueTail tail() {
@@ -74,7 +66,8 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     @Override
     public boolean put(List<E> elements, AtomicInteger published) {
         state.followSettings(() -> QueueRoot.open(segments.memory, "", state.shape(), timeout));
-        Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, upgrade, elements.subList(published.get(), elements.size()));
+        Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, state.upgrade(),
+                elements.subList(published.get(), elements.size()));
         boolean mayBePut = true;
         try {
             tail.put(outgoing);
@@ -99,6 +92,21 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     @Override
     public boolean change(ElementPlace place, long to) {
         return scan.change(place, to);
+    }
+
+    @Override
+    public void acknowledge(List<ElementPlace> places) {
+        scan.takeAll(places);
+    }
+
+    @Override
+    public QueuePage<E> page(long segment, int position, boolean withClaimed) {
+        return scan.find(new Segments.Place(segment, position), withClaimed);
+    }
+
+    @Override
+    public boolean remove(ElementPlace place) {
+        return scan.remove(place);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.client.queue.onesided;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
@@ -14,7 +15,6 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
-import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -142,7 +142,7 @@ public final class QueueScan<E> {
                 if (place == null) {
                     return null;
                 }
-                List<Waiting<E>> found = elements(access, List.of(place), false);
+                List<QueuePage.Waiting<E>> found = elements(access, List.of(place), false);
                 if (!found.isEmpty()) {
                     return found.getFirst().element().value();
                 }
@@ -170,24 +170,11 @@ public final class QueueScan<E> {
         return null;
     }
 
-    /// An element that waits, and its place.
-    public record Waiting<E>(Stored<E> element, ElementPlace place) {
-        public Waiting {
-            if (element.value() == null) {
-                throw new IllegalStateException("the codec decoded null");
-            }
-        }
-    }
-
-    /// Elements that wait, and where to look for more: `null` at the end.
-    public record Found<E>(List<Waiting<E>> elements, Segments.@Nullable Place next) {
-    }
-
     /// The next elements that wait from a place on, which may have been recycled since it was known: then they are the first that
     /// wait. About three round trips.
     ///
     /// @param from in segment 0 for the first time
-    public Found<E> find(Segments.Place from, boolean withClaimed) {
+    public QueuePage<E> find(Segments.Place from, boolean withClaimed) {
         return look("iterating", (access, _) -> {
             Segments.Place first = begin(access);
             // An element of the same segment before `from` was returned already, or came back since.
@@ -199,17 +186,18 @@ public final class QueueScan<E> {
                 ElementPlace place = page.place(i);
                 bytes += places.isEmpty() || place.index() == 0 ? QueueSlot.lengthBytes(place.run()) : 0;
                 if (!places.isEmpty() && (places.size() == HELD_MAX || bytes > Taking.READ_BYTES_MAX)) {
-                    return new Found<>(elements(access, places, withClaimed), new Segments.Place(page.segment, i));
+                    return new QueuePage<>(elements(access, places, withClaimed), page.segment, i);
                 }
                 places.add(place);
             }
             Segments.Place behind = behind(access, page, at);
-            return new Found<>(places.isEmpty() ? List.of() : elements(access, places, withClaimed), behind);
+            return new QueuePage<>(places.isEmpty() ? List.of() : elements(access, places, withClaimed),
+                    behind == null ? 0 : behind.segment(), behind == null ? 0 : behind.position());
         });
     }
 
     /// The elements at `places`, which are of one segment and in order, without those that were taken meanwhile; one round trip.
-    private List<Waiting<E>> elements(Access access, List<ElementPlace> places, boolean withClaimed) {
+    private List<QueuePage.Waiting<E>> elements(Access access, List<ElementPlace> places, boolean withClaimed) {
         int[] reads = new int[places.size()];
         for (int i = 0; i < reads.length; i++) {
             ElementPlace place = places.get(i);
@@ -223,12 +211,12 @@ public final class QueueScan<E> {
         int slots = segments.addSlots(access, segment, start, end);
         access.execute();
         BitSet waiting = new SlotPage(segment, start, end, access.data(slots)).waiting(places.getFirst().position(), withClaimed);
-        List<Waiting<E>> elements = new ArrayList<>(reads.length);
+        List<QueuePage.Waiting<E>> elements = new ArrayList<>(reads.length);
         for (int i = 0; i < reads.length; i++) {
             ElementPlace place = places.get(i);
             if (waiting.get(place.position())) {
-                elements.add(new Waiting<>(blocks.open(access.data(reads[i]), QueueSlot.runCount(place.run())).stored(place.index()),
-                        place));
+                elements.add(new QueuePage.Waiting<>(
+                        blocks.open(access.data(reads[i]), QueueSlot.runCount(place.run())).stored(place.index()), place));
             }
         }
         access.next();

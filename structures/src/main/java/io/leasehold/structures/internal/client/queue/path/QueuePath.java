@@ -1,8 +1,10 @@
 package io.leasehold.structures.internal.client.queue.path;
 
 import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.memory.BulkChange;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,25 @@ public interface QueuePath<E> {
 
     /// Gives a claimed element the word `to`, and returns whether the claim was still the caller's.
     boolean change(ElementPlace place, long to);
+
+    /// Takes claimed elements out of the queue, as far as they are still the caller's.
+    void acknowledge(List<ElementPlace> places);
+
+    /// The next elements that wait from a slot on. If that has been recycled since it was known, they are the first that wait.
+    QueuePage<E> page(long segment, int position, boolean withClaimed);
+
+    /// Takes an element out of the queue from wherever it is, and returns whether this call did.
+    boolean remove(ElementPlace place);
+
+    /// See `QueueStore.trySearch`.
+    default Optional<Boolean> trySearch(byte[] encoding, boolean removes) {
+        return Optional.empty();
+    }
+
+    /// See `QueueStore.tryClear`.
+    default boolean tryClear(BulkChange bulk) {
+        return false;
+    }
 
     long count();
 

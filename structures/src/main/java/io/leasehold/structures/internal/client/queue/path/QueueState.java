@@ -2,7 +2,9 @@ package io.leasehold.structures.internal.client.queue.path;
 
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -13,15 +15,21 @@ public final class QueueState {
 
     private final LongSupplier clock;
     private final AtomicLong tags;
+    private final FormatUpgrade upgrade;
     private volatile QueueShape shape;
     private volatile long readNanos;
     private volatile boolean hadElement;
 
-    public QueueState(QueueShape shape, Pacing pacing) {
+    public QueueState(QueueShape shape, Pacing pacing, TimeLimit timeout) {
+        upgrade = new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout);
         this.shape = shape;
         clock = pacing.clock();
         readNanos = clock.getAsLong();
         tags = new AtomicLong(pacing.random().nextLong());
+    }
+
+    public FormatUpgrade upgrade() {
+        return upgrade;
     }
 
     /// As it was read last.

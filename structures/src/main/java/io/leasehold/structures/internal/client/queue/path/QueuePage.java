@@ -1,0 +1,17 @@
+package io.leasehold.structures.internal.client.queue.path;
+
+import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.value.Stored;
+import java.util.List;
+
+/// The next elements of an iteration, and the slot where it goes on. That lies in segment 0 at the end, and also before the first page.
+public record QueuePage<E>(List<Waiting<E>> entries, long nextSegment, int nextPosition) {
+    /// An element that waits, and its place.
+    public record Waiting<E>(Stored<E> element, ElementPlace place) {
+        public Waiting {
+            if (element.value() == null) {
+                throw new IllegalStateException("the codec decoded null");
+            }
+        }
+    }
+}
