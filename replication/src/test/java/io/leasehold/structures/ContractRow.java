@@ -61,13 +61,9 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
         }), new ContractRow("work-queue", backing, "WorkQueueBuilder.timeout", (client, name, codec) -> {
             var queue = (replicates ? client.workQueue(name, codec).replicas(1) : client.workQueue(name, codec)).open();
             return new Opened(queue, () -> queue.add(newValue()));
-        }), new ContractRow("counter", backing, "CounterBuilder.timeout", (client, name, _) -> {
-            var counter = (replicates ? client.counter(name).replicas(1) : client.counter(name)).open();
-            return new Opened(counter, counter::incrementAndGet, rival -> counter.getAndUpdate(_ -> {
-                rival.run();
-                return -1;
-            }), null);
-        }), new ContractRow("lock", backing, "LockBuilder.timeout", (client, name, _) -> {
+        }), new ContractRow("counter", backing, "CounterBuilder.timeout", (client, name, _) ->
+            counter(replicates ? client.counter(name).replicas(1) : client.counter(name))
+        ), new ContractRow("lock", backing, "LockBuilder.timeout", (client, name, _) -> {
             RemoteLock lock = client.lockBuilder(name).open();
             return new Opened(lock, () -> {
                 lock.lock();
@@ -104,6 +100,14 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
                 (client, name, _) -> arena(client.arena(name).replicas(1))));
     }
 
+    private static Opened counter(CounterBuilder builder) {
+        RemoteAtomicLong counter = builder.open();
+        return new Opened(counter, counter::incrementAndGet, rival -> counter.getAndUpdate(_ -> {
+            rival.run();
+            return -1;
+        }), null);
+    }
+
     private static Opened arena(ArenaBuilder builder) {
         RemoteArena arena = builder.residentBytes(64 << 10).open();
         return new Opened(arena, () -> {
@@ -119,6 +123,8 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
             return new Opened(flag::close, () -> flag.get().raise());
         }), new ContractRow("cache", backing, "MapOptions.timeout", (client, name, codec) ->
             Opened.of(client.cache(name, Codec.INT, codec).failIfLost().open().asMap())),
+                new ContractRow("counter", backing, "CounterBuilder.timeout",
+                        (client, name, _) -> counter(client.counter(name).path(AccessPath.ONE_SIDED))),
                 new ContractRow("arena", backing, "ArenaBuilder.timeout", (client, name, _) -> arena(client.arena(name))));
     }
 

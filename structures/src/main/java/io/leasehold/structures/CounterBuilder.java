@@ -9,6 +9,7 @@ import java.util.Objects;
 public final class CounterBuilder {
     private final Leasehold client;
     private final String name;
+    private AccessPath path = AccessPath.AUTOMATIC;
     private Opener opener;
     private HandleSettings settings = HandleSettings.of("CounterBuilder.timeout");
 
@@ -23,6 +24,12 @@ public final class CounterBuilder {
     /// @throws IllegalArgumentException if it is not positive
     public CounterBuilder timeout(Duration limit) {
         settings = settings.withTimeout(limit);
+        return this;
+    }
+
+    /// Forces one-sided operations or calls on an unreplicated counter; by default the link decides.
+    public CounterBuilder path(AccessPath accessPath) {
+        path = Objects.requireNonNull(accessPath, "path");
         return this;
     }
 
@@ -66,6 +73,6 @@ public final class CounterBuilder {
     ///
     /// @throws IllegalArgumentException if the name is that of a map or a queue
     public RemoteAtomicLong open() {
-        return client.own(new RemoteAtomicLong(opener, name, settings));
+        return client.own(new RemoteAtomicLong(opener, name, path, settings));
     }
 }

@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.client.bytes.Words;
+import io.leasehold.structures.internal.client.counter.CounterStore;
 import io.leasehold.structures.internal.client.counter.CounterType;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.type.HandleSettings;
@@ -19,13 +19,13 @@ import java.util.function.LongUnaryOperator;
 /// all. Counters share their names with maps and queues.
 public final class RemoteAtomicLong implements RemoteStructure {
     private final String name;
-    private final Share<Words> store;
+    private final Share<CounterStore> store;
     private final TimeLimit timeout;
     private final Pacing pacing;
 
-    RemoteAtomicLong(Opener opener, String name, HandleSettings settings) {
+    RemoteAtomicLong(Opener opener, String name, AccessPath path, HandleSettings settings) {
         this.name = name;
-        store = CounterType.TYPE.open(opener, name, settings);
+        store = CounterType.TYPE.open(opener, name, path, settings);
         timeout = settings.timeout();
         pacing = opener.pacing();
     }
@@ -53,7 +53,7 @@ public final class RemoteAtomicLong implements RemoteStructure {
 
     /// Returns the value.
     public long get() {
-        return store.get().readWord(0);
+        return store.get().read();
     }
 
     /// Sets the value.
@@ -63,17 +63,17 @@ public final class RemoteAtomicLong implements RemoteStructure {
 
     /// Sets the value, and returns the old one. It costs one call, or a READ and a CAS, since the verbs have no swap.
     public long getAndSet(long value) {
-        return store.get().trySwap(0, value).orElseGet(() -> getAndUpdate(_ -> value));
+        return store.get().trySwap(value).orElseGet(() -> getAndUpdate(_ -> value));
     }
 
     /// Sets the value to `desired` if it is `expected`, and returns whether it was.
     public boolean compareAndSet(long expected, long desired) {
-        return store.get().compareAndSwap(0, expected, desired) == expected;
+        return store.get().compareAndSwap(expected, desired) == expected;
     }
 
     /// Adds `delta`, and returns the old value.
     public long getAndAdd(long delta) {
-        return store.get().fetchAndAdd(0, delta);
+        return store.get().fetchAndAdd(delta);
     }
 
     /// Adds `delta`, and returns the new value.
@@ -107,7 +107,7 @@ public final class RemoteAtomicLong implements RemoteStructure {
         RetryBudget budget = timeout.budget(pacing, "an update of counter '" + name + "'");
         long seen = get();
         for (int losses = 0;; losses++) {
-            long found = store.get().compareAndSwap(0, seen, function.applyAsLong(seen));
+            long found = store.get().compareAndSwap(seen, function.applyAsLong(seen));
             if (found == seen) {
                 return seen;
             }

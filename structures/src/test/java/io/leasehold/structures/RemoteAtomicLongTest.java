@@ -23,19 +23,22 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 @Timeout(120)
 final class RemoteAtomicLongTest {
     private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
 
-    @Test
-    void itActsAsAnAtomicLong() {
+    @ParameterizedTest
+    @EnumSource
+    void itActsAsAnAtomicLong(AccessPath path) {
         try (Leasehold client = Leasehold.embedded()) {
-            RemoteAtomicLong counter = client.counter("hits").open();
+            RemoteAtomicLong counter = client.counter("hits").path(path).open();
 
             assertThat(List.of(counter.get(), counter.incrementAndGet(), counter.getAndIncrement(), counter.addAndGet(10),
                     counter.getAndAdd(-2), counter.decrementAndGet(), counter.getAndDecrement(), counter.getAndSet(3),
@@ -52,9 +55,10 @@ final class RemoteAtomicLongTest {
     void concurrentClientsDrawEachNumberOnce(int nodes, Link link) throws Exception {
         int each = Tier.of(100, 5_000);
         try (TestCluster deployment = Clusters.start(nodes, link); ExecutorService threads = Executors.newCachedThreadPool()) {
-            List<Callable<List<Long>>> clients = IntStream.range(0, 3).mapToObj(_ -> deployment.session(Clusters.WRITER))
-                    .<Callable<List<Long>>>map(session -> () -> {
-                        try (RemoteAtomicLong counter = RemoteAtomicLong.open(session, "ids")) {
+            List<Callable<List<Long>>> clients = Stream.of(AccessPath.values())
+                    .map(path -> Leasehold.on(deployment.session(Clusters.WRITER)).counter("ids").path(path))
+                    .<Callable<List<Long>>>map(builder -> () -> {
+                        try (RemoteAtomicLong counter = builder.open()) {
                             return IntStream.range(0, each)
                                     .mapToObj(i -> i % 4 == 0 ? counter.getAndUpdate(id -> id + 1) : counter.getAndIncrement()).toList();
                         }
@@ -68,12 +72,29 @@ final class RemoteAtomicLongTest {
     }
 
     @ParameterizedTest
+    @EnumSource(names = {"AUTOMATIC", "ONE_SIDED"})
+    void overTcpOnlyTheOneSidedPathTakesALease(AccessPath path) {
+        try (TestCluster deployment = Clusters.start(1, Link.TCP)) {
+            Leasehold client = Leasehold.on(deployment.session(Clusters.WRITER));
+            client.counter("counter").open().set(1);
+            assertThat(client.counter("counter").path(path).open().incrementAndGet()).isEqualTo(2);
+            assertThat(client.session().counts().grants() > 0).isEqualTo(path == AccessPath.ONE_SIDED);
+        }
+    }
+
+    @ParameterizedTest
     @MethodSource(SHAPES)
     void rightsKindsAndIdentityHold(int nodes, Link link) {
+        rightsKindsAndIdentityHold(nodes, link, AccessPath.CALLS);
+        rightsKindsAndIdentityHold(nodes, link, AccessPath.ONE_SIDED);
+    }
+
+    private static void rightsKindsAndIdentityHold(int nodes, Link link, AccessPath path) {
         try (TestCluster deployment = Clusters.start(nodes, link)) {
             Session writer = deployment.session(Clusters.WRITER);
-            try (var counter = RemoteAtomicLong.open(writer, "counter"); var queue = RemoteQueue.open(writer, "queue", Codec.INT);
-                    var reader = RemoteAtomicLong.open(deployment.session(Clusters.READER), "counter")) {
+            try (var counter = Leasehold.on(writer).counter("counter").path(path).open();
+                    var queue = RemoteQueue.open(writer, "queue", Codec.INT);
+                    var reader = Leasehold.on(deployment.session(Clusters.READER)).counter("counter").path(path).open()) {
                 counter.set(7);
                 assertThatThrownBy(reader::incrementAndGet).isInstanceOf(AccessDeniedException.class);
                 assertThatIllegalArgumentException().isThrownBy(() -> RemoteAtomicLong.open(writer, "queue"));

@@ -6,6 +6,7 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaReader;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.memory.LittleEndian;
@@ -22,7 +23,7 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /// Reads and writes a range of bytes behind a group's log. Thread-safe.
-public final class ReplicatedBytes implements Words {
+public final class ReplicatedBytes implements Share.Store {
 
     private final ClusterClient client;
     private final Place place;
@@ -69,7 +70,6 @@ public final class ReplicatedBytes implements Words {
         }, throughLog);
     }
 
-    @Override
     public long readWord(long offset) {
         checkWord(offset);
         return MemorySegment.ofArray(read(offset, Long.BYTES)).get(LittleEndian.LONG, 0);
@@ -80,13 +80,11 @@ public final class ReplicatedBytes implements Words {
         run("writing ", new Operation.Write(offset, from.toArray(ValueLayout.JAVA_BYTE)));
     }
 
-    @Override
     public long fetchAndAdd(long offset, long addend) {
         checkWord(offset);
         return run("adding to ", new Operation.FetchAdd(offset, addend));
     }
 
-    @Override
     public long compareAndSwap(long offset, long expected, long desired) {
         checkWord(offset);
         return run("swapping in ", new Operation.CompareSwap(offset, expected, desired));

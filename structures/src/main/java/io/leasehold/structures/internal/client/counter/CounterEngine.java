@@ -2,7 +2,6 @@ package io.leasehold.structures.internal.client.counter;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.AccessPath;
-import io.leasehold.structures.internal.client.bytes.Words;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
@@ -25,9 +24,8 @@ public record CounterEngine(Memory memory, CallLink link, String description, Ti
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
     /// @throws IllegalArgumentException if `memory` holds something else
-    public static CounterEngine open(Memory memory, String name, TimeLimit timeout) {
-        CallLink link = new CallLink(CallLink.homeOf(memory), AccessPath.AUTOMATIC, StructureCalls.describe(StructureCalls.COUNTER),
-                timeout);
+    public static CounterEngine open(Memory memory, String name, AccessPath path, TimeLimit timeout) {
+        CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.COUNTER), timeout);
         CounterEngine counter = new CounterEngine(memory, link, "an operation on counter '" + name + "'", timeout);
         // Another kind of structure that is being created has the first word 0 too.
         if (memory.rootBytes() != CounterRoot.BYTES || counter.openFormat() != CounterRoot.FORMAT) {
@@ -56,27 +54,26 @@ public record CounterEngine(Memory memory, CallLink link, String description, Ti
         link.close();
     }
 
-    /// The value, which is the word at offset 0.
-    record Direct(EngineRunner<CounterEngine> calls) implements Words {
+    record Direct(EngineRunner<CounterEngine> calls) implements CounterStore {
         @Override
-        public long readWord(long offset) {
+        public long read() {
             return calls.call(counter -> counter.call(CounterProtocol.GET, 0, 0).orElseGet(() -> counter.read(CounterRoot.VALUE_AT)));
         }
 
         @Override
-        public long fetchAndAdd(long offset, long addend) {
+        public long fetchAndAdd(long addend) {
             return calls.call(counter -> counter.call(CounterProtocol.ADD, 0, addend)
                     .orElseGet(() -> counter.change(access -> access.fetchAndAdd(counter.valueAddress(), addend))));
         }
 
         @Override
-        public long compareAndSwap(long offset, long expected, long desired) {
+        public long compareAndSwap(long expected, long desired) {
             return calls.call(counter -> counter.call(CounterProtocol.SWAP, expected, desired)
                     .orElseGet(() -> counter.change(access -> access.compareAndSwap(counter.valueAddress(), expected, desired))));
         }
 
         @Override
-        public OptionalLong trySwap(long offset, long desired) {
+        public OptionalLong trySwap(long desired) {
             return calls.call(counter -> counter.call(CounterProtocol.SET, 0, desired));
         }
 

@@ -1,9 +1,9 @@
 package io.leasehold.structures.internal.client.counter;
 
 import com.google.common.collect.Range;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.bytes.ReplicatedBytes;
-import io.leasehold.structures.internal.client.bytes.Words;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.type.Description;
@@ -21,11 +21,11 @@ public record CounterType(String name, Root root) implements HeapType {
     public static final CounterType TYPE = new CounterType("counter",
             new Root(CounterRoot.FORMAT, Range.singleton((long) CounterRoot.BYTES), LeaseTerms.DEFAULT));
 
-    public Share<Words> open(Opener opener, String counter, HandleSettings settings) {
-        return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(),
-                (client, found) -> new ReplicatedBytes(client, found, settings),
-                new Heaps.Use<CounterEngine, Words>(Protection.STRUCTURE, _ -> newRootBytes(),
-                        memory -> CounterEngine.open(memory, counter, settings.timeout()), CounterEngine.Direct::new));
+    public Share<CounterStore> open(Opener opener, String counter, AccessPath path, HandleSettings settings) {
+        return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(path),
+                (client, found) -> new CounterStore.Replicated(new ReplicatedBytes(client, found, settings)),
+                new Heaps.Use<CounterEngine, CounterStore>(Protection.STRUCTURE, _ -> newRootBytes(),
+                        memory -> CounterEngine.open(memory, counter, path, settings.timeout()), CounterEngine.Direct::new));
     }
 
     @Override
