@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.protocol.AccessBits;
@@ -17,6 +18,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
+import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
@@ -33,10 +35,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Leases that a session asks a node for with one message: as many as have the same times, and at an older node the same rights and mode.
@@ -174,26 +176,36 @@ final class Acquisition {
     }
 
     /// See [Session#takeFreeLock].
-    static Optional<Lease.OfLock> takeFreeLock(SessionCore core, String name, @Nullable NamedMemory known, Duration term,
-            Duration life, long clientMicros) {
-        TargetIdentity identity = known == null ? null : TargetIdentity.of(known);
-        if (!core.offers(Feature.LOCKS) || (identity != null && identity.epoch() != core.epoch())) {
-            return Optional.empty();
+    static @Nullable FoundLock<Lease> takeFreeLock(SessionCore core, String name, long nonce, Duration term, Duration life,
+            long clientMicros) {
+        if (!core.offers(Feature.LOCKS)) {
+            return null;
         }
         core.state().requireOpen(OPERATION);
         LeaseRequest request = LeaseRequest.write(core.address(0), LockCells.CELL_BYTES, term).withMaxLife(life).autoExtended();
         Acquire terms = acquire(core, request, false);
-        LeaseLock message = new LeaseLock(identity == null ? name : identity.name(), identity == null ? 0 : identity.id(), clientMicros,
-                terms.unitNanos(), terms.units(), terms.maxLifeNanos());
+        LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : Catalogue.word(core.node(), nonce), clientMicros, terms.unitNanos(),
+                terms.units(), terms.maxLifeNanos());
         ControlCall call = ControlCall.within(core.requestTimeoutNanos(), OPERATION, message, null);
         core.control().start(List.of(call));
-        if (core.control().answer(call) instanceof Failed failed && failed.reason() == Reason.CONFLICT) {
-            return Optional.empty();
+        Reply reply = core.control().answer(call);
+        if (reply instanceof LockLeased taken) {
+            return new FoundLock<>(lockAt(core, name, taken.allocation(), taken.granted().offset()),
+                    granted(core, taken.granted(), request), taken.token(), taken.hasPeers());
         }
-        LockLeased reply = core.expect(call, LockLeased.class);
-        NamedMemory memory = known != null ? known : new TargetIdentity(AccessPolicy.Kind.NAMED, name, core.epoch(), reply.allocation(),
-                new Extent(core.address(reply.granted().offset()), ReservedNames.LOCK_BYTES)).handle(name, false);
-        return Optional.of(new Lease.OfLock(memory, granted(core, reply.granted(), request), reply.token(), reply.hasPeers()));
+        if (reply instanceof Identified busy) {
+            return new FoundLock<>(lockAt(core, name, busy.allocation(), busy.named().offset()), null, 0, false);
+        }
+        if (reply instanceof Failed failed && failed.reason() == Reason.CONFLICT) {
+            return null;
+        }
+        throw core.control().unexpected(call, core.control().refuse(call, reply));
+    }
+
+    private static Supplier<NamedMemory> lockAt(SessionCore core, String name, long allocation, long offset) {
+        TargetIdentity identity = new TargetIdentity(AccessPolicy.Kind.NAMED, name, core.epoch(), allocation,
+                new Extent(core.address(offset), ReservedNames.LOCK_BYTES));
+        return () -> identity.handle(name, false);
     }
 
     /// Asks for `request` as an upgrade of `base`.

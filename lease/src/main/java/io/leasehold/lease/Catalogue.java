@@ -40,12 +40,12 @@ import org.jspecify.annotations.Nullable;
 /// word. The third is 1 if a later client has proposed a word there, which may not count yet. Thread-safe.
 final class Catalogue {
     /// The longest name, in bytes of UTF-8: the catalogue's own names are longer.
-    static final int NAME_BYTES_MAX = 220;
+    static final int NAME_BYTES_MAX = ReservedNames.CLUSTER_NAME_BYTES_MAX;
 
     private static final int LIFE_BITS = 53;
     private static final int NODE_MASK = 1023;
-    private static final int ENTRY_BYTES = 64;
-    private static final int AGREED_OFFSET = 8;
+    private static final int ENTRY_BYTES = ReservedNames.ENTRY_BYTES;
+    private static final int AGREED_OFFSET = ReservedNames.ENTRY_AGREED_AT;
     private static final int PROPOSED_OFFSET = 16;
     private static final int USED_BYTES = 24;
     static final Duration TERM = Duration.ofSeconds(5);
@@ -96,7 +96,11 @@ final class Catalogue {
 
     /// A word for a new thing at `node`.
     long word(int node) {
-        return Long.MIN_VALUE | (long) node << LIFE_BITS | ids.get().getMostSignificantBits() >>> Long.SIZE - LIFE_BITS;
+        return word(node, ids.get().getMostSignificantBits());
+    }
+
+    static long word(int node, long random) {
+        return Long.MIN_VALUE | (long) node << LIFE_BITS | random >>> Long.SIZE - LIFE_BITS;
     }
 
     /// The name of an entry at the registrars.

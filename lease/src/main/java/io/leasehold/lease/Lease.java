@@ -5,7 +5,6 @@ import io.leasehold.lease.internal.client.data.WorkChain.Kind;
 import io.leasehold.lease.internal.client.session.HeldLease;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.Feature;
-import io.leasehold.rdma.internal.shared.InternalApi;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -229,14 +228,5 @@ public final class Lease implements AutoCloseable {
     @Override
     public String toString() {
         return held.toString();
-    }
-
-    /// The lease on the first cell of a lock that the node has taken for a client.
-    ///
-    /// @param hasPeers whether the node knew of a cluster then
-    /// @hidden
-    @InternalApi
-    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know this standard tag.
-    public record OfLock(NamedMemory memory, Lease lease, long token, boolean hasPeers) {
     }
 }

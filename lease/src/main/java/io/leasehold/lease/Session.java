@@ -14,6 +14,7 @@ import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -242,14 +243,16 @@ public final class Session implements AutoCloseable {
         return new NodeNames(nodes.only("claim")).claim(kind, name, isForCluster);
     }
 
-    /// Has the session's one node take a lock, unless a client holds or awaits that, or the node is of an earlier release.
+    /// Has the session's one node open or create a lock, and take it unless a client holds or awaits it.
     ///
-    /// @param known the lock, if the caller has opened it; otherwise the node creates a missing one
+    /// @param nonce 0 for the node's own lock. For that of its cluster, it is a random number that tells a new lock from earlier ones.
+    /// @return `null` if the caller has to open the lock itself, as it must at a node of an earlier release
     /// @hidden
     @InternalApi
-    public Optional<Lease.OfLock> takeFreeLock(String name, @Nullable NamedMemory known, Duration term, Duration life, long clientMicros) {
+    @SuppressWarnings("exports")
+    public @Nullable FoundLock<Lease> takeFreeLock(String name, long nonce, Duration term, Duration life, long clientMicros) {
         try (Hold hold = nodes.only("take a lock").resumable().hold()) {
-            return Acquisition.takeFreeLock(hold.core(), name, known, term, life, clientMicros);
+            return Acquisition.takeFreeLock(hold.core(), name, nonce, term, life, clientMicros);
         }
     }
 

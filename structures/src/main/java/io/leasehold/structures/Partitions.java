@@ -7,6 +7,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.rebalance.Balancer;
+import io.leasehold.structures.internal.client.lock.LockNode;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -118,6 +119,8 @@ public final class Partitions {
             Preconditions.checkState(discard || roster.hasLeft(node),
                     "node %s does not respond; start it, or give up what it holds without replicas by --discard", node);
             roster.discard(node);
+            // Clients that still reach the node must not begin a hold there once this has returned.
+            opener.pacing().pause(LockNode.TRUST_NANOS);
         }
         Balancer rest = new Balancer(opener, progress);
         vacateAbsentSuccessors(rest);

@@ -240,7 +240,8 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
     private Optional<LeasedLockHold> begin(Session session, Duration timeout) {
         return WaitLimit.of(opener.session()).attempt(timeout,
-                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock));
+                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock,
+                        opener.pacing()));
     }
 
     /// Asks until the node has answered once.

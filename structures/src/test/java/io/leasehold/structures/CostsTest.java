@@ -7,6 +7,7 @@ import com.google.common.collect.Maps;
 import com.sun.management.ThreadMXBean;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -43,16 +44,26 @@ final class CostsTest {
     @AutoClose
     private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(256 << 20));
     @AutoClose
-    private final Leasehold client = Leasehold.builder().nodes(node.address().toString())
-            .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect();
+    private final Leasehold client = connect(node.address().toString());
+
+    private static Leasehold connect(String nodes) {
+        return Leasehold.builder().nodes(nodes).options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP)))
+                .connect();
+    }
 
     /// The rows for one length of values.
     private final class Table implements AutoCloseable {
         private final SoftAssertions rows = new SoftAssertions();
+        private final Session session;
         private final int valueBytes;
         private Runnable preparation = () -> { };
 
         Table(int valueBytes) {
+            this(client, valueBytes);
+        }
+
+        Table(Leasehold user, int valueBytes) {
+            session = user.session();
             this.valueBytes = valueBytes;
         }
 
@@ -68,14 +79,18 @@ final class CostsTest {
             long bytesMax = (long) copies * valueBytes + valueBytes / 8 + OVERHEAD_BYTES;
             for (int run = 0; run < RUNS && (trips > roundTrips || bytes > bytesMax); run++) {
                 preparation.run();
-                long tripsBefore = client.session().roundTrips();
+                long tripsBefore = roundTrips();
                 long bytesBefore = THREADS.getCurrentThreadAllocatedBytes();
                 operation.execute();
                 bytes = Math.min(bytes, THREADS.getCurrentThreadAllocatedBytes() - bytesBefore);
-                trips = Math.min(trips, client.session().roundTrips() - tripsBefore);
+                trips = Math.min(trips, roundTrips() - tripsBefore);
             }
             rows.assertThat(trips).as("round trips of %s", name).isEqualTo(roundTrips);
             rows.assertThat(bytes).as("bytes of %s", name).isLessThanOrEqualTo(bytesMax);
+        }
+
+        private long roundTrips() {
+            return session.nodes().stream().mapToLong(number -> session.on(number).roundTrips()).sum();
         }
 
         @Override
@@ -288,8 +303,7 @@ final class CostsTest {
     }
 
     @Test
-    void aCounterAndALock() throws Throwable {
-        RemoteLock lock = client.lock("lock");
+    void aCounter() throws Throwable {
         try (var counter = client.counter("counter").open(); Table table = new Table(1)) {
             table.given(() -> counter.set(0));
             table.row("get", 1, 0, counter::get);
@@ -300,15 +314,40 @@ final class CostsTest {
             table.row("incrementAndGet", 1, 0, counter::incrementAndGet);
             table.row("updateAndGet, which runs a function", 2, 0, () -> counter.updateAndGet(value -> value + 1));
         }
-        try (Table table = new Table(OVERHEAD_BYTES)) {
-            table.row("lock and unlock, which are two operations", 2, 1, () -> {
-                lock.lock();
-                try {
-                    long _ = lock.token();
-                } finally {
-                    lock.unlock();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLock(boolean isInCluster) throws Throwable {
+        try (MemoryNode first = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+                MemoryNode second = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withNode(1));
+                Leasehold own = connect(first.address() + (isInCluster ? "," + second.address() : ""));
+                Table table = new Table(own, OVERHEAD_BYTES)) {
+            AtomicReference<RemoteLock> lock = new AtomicReference<>(own.lock("lock"));
+            Runnable free = () -> {
+                while (lock.get().isHeldByCurrentThread()) {
+                    lock.get().unlock();
                 }
+            };
+            table.given(free);
+            table.row("lock", 1, 0, () -> lock.get().lock());
+            table.row("lockInterruptibly", 1, 0, () -> lock.get().lockInterruptibly());
+            table.row("tryLock", 1, 0, () -> lock.get().tryLock());
+            table.row("tryLock with a timeout", 1, 0, () -> lock.get().tryLock(1, TimeUnit.HOURS));
+            table.given(() -> {
+                free.run();
+                lock.set(own.lock(lock.get().name() + "'"));
             });
+            table.row("lock of a new name", 1, 0, () -> lock.get().lock());
+            table.given(() -> {
+                free.run();
+                lock.get().lock();
+            });
+            table.row("unlock", 1, 0, () -> lock.get().unlock());
+            table.row("a second hold", 0, 0, () -> lock.get().lock());
+            table.row("token", 0, 0, () -> lock.get().token());
+            RemoteLock rival = own.lockBuilder(lock.get().name()).open();
+            table.row("tryLock of a held lock, which asks for a cell", 2, 1, rival::tryLock);
         }
     }
 }

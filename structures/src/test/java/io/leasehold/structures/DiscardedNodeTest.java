@@ -126,6 +126,18 @@ final class DiscardedNodeTest {
         assertThat(map.getAll(entries("").keySet())).isEqualTo(entries("new"));
     }
 
+    @Test
+    void aClientThatHasJustLockedThereBeginsNoHoldAfterTheDiscard() {
+        found();
+        RemoteLock lock = cluster.client(0, 1, 2).lock("l");
+        lock.lock();
+        lock.unlock();
+
+        assertThat(discard().lock("l").tryLock()).isTrue();
+
+        assertThat(lock.tryLock()).isFalse();
+    }
+
     /// Clients of earlier releases have only this protection.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

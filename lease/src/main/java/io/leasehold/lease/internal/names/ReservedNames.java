@@ -13,6 +13,11 @@ public final class ReservedNames {
     public static final String LIBRARY_PREFIX = "leasehold/";
     /// How the names of a cluster's catalogue entries begin. A node guards them as it guards heaps.
     public static final String CATALOGUE_PREFIX = "catalogue/";
+    /// The length of an entry, and where it repeats a word that counts; see `Catalogue`.
+    public static final int ENTRY_BYTES = 64;
+    public static final int ENTRY_AGREED_AT = 8;
+    /// The longest name in a cluster, in bytes of UTF-8, since its names at the nodes are longer.
+    public static final int CLUSTER_NAME_BYTES_MAX = 220;
     /// Changing the members needs WRITE on it.
     public static final Target MEMBERS = new Target(Kind.NAMED, LIBRARY_PREFIX + "members");
     /// Listing the clients needs WRITE on it.

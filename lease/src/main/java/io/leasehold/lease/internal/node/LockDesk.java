@@ -13,10 +13,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Set;
@@ -42,7 +44,12 @@ final class LockDesk {
 
     void serve(NodeSession session, long requestId, LeaseLock request, long nowNanos) {
         try {
-            Allocation lock = openFree(session, request);
+            Identified opened = open(session, request);
+            Allocation lock = allocationOf(opened);
+            if (lock.isLeased()) {
+                session.answer(requestId, opened);
+                return;
+            }
             asked.set(requestId, new Acquire(lock.offset(), LockCells.CELL_BYTES, RIGHTS, LeaseMode.EXCLUSIVE, request.unitNanos(),
                     request.units(), request.maxLifeNanos(), 0, false));
             leases.grantAtOnce(session, asked, () -> raiseToken(lock, request.clientMicros()), nowNanos);
@@ -51,19 +58,48 @@ final class LockDesk {
         }
     }
 
-    private Allocation openFree(NodeSession session, LeaseLock request) throws RefusedException {
+    private Allocation allocationOf(Identified opened) {
+        return Objects.requireNonNull(desk.memory().at(opened.named().offset()));
+    }
+
+    private Identified open(NodeSession session, LeaseLock request) throws RefusedException {
         if (!ReservedNames.isLock(request.name(), ReservedNames.LOCK_BYTES)) {
             throw new RefusedException(Reason.BAD_REQUEST, "the name is none of a lock");
         }
-        Identified opened = desk.identify(session, request.open());
-        if (request.allocation() != 0 && request.allocation() != opened.allocation()) {
-            throw new RefusedException(Reason.NO_SUCH_NAME, "allocation " + request.allocation() + " does not exist any more");
+        if (request.word() == 0) {
+            return desk.identify(session, request.open());
         }
-        Allocation lock = Objects.requireNonNull(desk.memory().at(opened.named().offset()));
-        if (lock.isLeased()) {
-            throw new RefusedException(Reason.CONFLICT, "a client holds or awaits the lock");
+        try {
+            return openInCluster(session, request);
+        } catch (RefusedException _) {
+            // The client's own lookup mends an entry that leads nowhere, learns that this node has left, or reports the refusal.
+            throw new RefusedException(Reason.CONFLICT, "the client has to look the lock up");
         }
-        return lock;
+    }
+
+    /// A lock's entry lies only at this node, so the node can follow it, or create the two as a client would.
+    private Identified openInCluster(NodeSession session, LeaseLock request) throws RefusedException {
+        OpenNamed entry = request.open();
+        Allocation found = desk.findNamed(entry.name());
+        if (found != null) {
+            String local = ReservedNames.local(request.name(), desk.memory().firstWord(found));
+            return desk.identify(session, new OpenNamed(local, ReservedNames.LOCK_BYTES, false));
+        }
+        String local = ReservedNames.local(request.name(), request.word());
+        if (request.name().getBytes(StandardCharsets.UTF_8).length > ReservedNames.CLUSTER_NAME_BYTES_MAX
+                || !ReservedNames.isLikePart(local) || desk.findNamed(local) != null) {
+            throw new RefusedException(Reason.BAD_REQUEST, "a new lock of the cluster cannot have this name");
+        }
+        Identified lock = desk.identify(session, new OpenNamed(local, ReservedNames.LOCK_BYTES, true));
+        try {
+            Allocation made = allocationOf(desk.identify(session, entry));
+            desk.memory().setWord(made, 0, request.word());
+            desk.memory().setWord(made, ReservedNames.ENTRY_AGREED_AT, request.word());
+            return lock;
+        } catch (RefusedException e) {
+            desk.freeName(allocationOf(lock));
+            throw e;
+        }
     }
 
     private Function<Granted, Reply> raiseToken(Allocation lock, long clientMicros) {

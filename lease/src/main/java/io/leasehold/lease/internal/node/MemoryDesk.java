@@ -279,6 +279,10 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         release(space);
     }
 
+    @Nullable Allocation findNamed(String name) {
+        return named.get(name);
+    }
+
     Optional<Allocation> findFreeableEntry(String name) {
         return Optional.ofNullable(named.get(name)).filter(catalogue::mayBeFreed);
     }

@@ -427,7 +427,7 @@ public final class ControlCodec {
     }
 
     private static void writeLock(LeaseLock lock, MessageWriter writer) {
-        writer.text(lock.name(), NAME_BYTES_MAX).u64(lock.allocation()).u64(lock.clientMicros()).u64(lock.unitNanos()).u32(lock.units())
+        writer.text(lock.name(), NAME_BYTES_MAX).u64(lock.word()).u64(lock.clientMicros()).u64(lock.unitNanos()).u32(lock.units())
                 .u64(lock.maxLifeNanos());
     }
 

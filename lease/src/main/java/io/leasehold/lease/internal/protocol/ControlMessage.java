@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.protocol;
 
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
@@ -404,14 +405,18 @@ public sealed interface ControlMessage {
     record NameOwner(boolean isNode) implements Reply {
     }
 
-    /// Takes a lock that no client holds or awaits: the node raises its token, and grants an exclusive lease on its first cell. It never
-    /// waits, and refuses any other lock as a conflict.
+    /// Takes a lock that no client holds or awaits: the node raises its token, and grants an exclusive lease on its first cell. It
+    /// creates a missing lock. It never waits: the response for a busy lock is [Identified].
     ///
-    /// @param allocation the id that the lock must have; 0 has the node create a missing one
+    /// @param word 0 for the node's own lock. Otherwise the name is one of the cluster, and its entry gets this word if there is none.
+    ///        The node refuses it as a conflict if that entry leads to no lock.
     /// @param clientMicros the time of the client's wall clock
-    record LeaseLock(String name, long allocation, long clientMicros, long unitNanos, int units, long maxLifeNanos) implements Request {
+    record LeaseLock(String name, long word, long clientMicros, long unitNanos, int units, long maxLifeNanos) implements Request {
+        /// Opens what the name leads to first: the lock or its entry.
         public OpenNamed open() {
-            return new OpenNamed(name, ReservedNames.LOCK_BYTES, allocation == 0);
+            return word == 0 ? new OpenNamed(name, ReservedNames.LOCK_BYTES, true)
+                    : new OpenNamed(ReservedNames.entryOf(new AccessPolicy.Target(AccessPolicy.Kind.NAMED, name)),
+                            ReservedNames.ENTRY_BYTES, true);
         }
     }
 

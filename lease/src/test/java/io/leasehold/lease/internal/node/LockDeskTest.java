@@ -7,17 +7,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Cluster;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NamedMemory;
-import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -34,20 +35,20 @@ final class LockDeskTest {
     @AutoClose
     private final Session session = Session.connect(node.address(), SessionOptions.defaults());
 
-    private Optional<Lease.OfLock> take(NamedMemory known, long clientMicros) {
-        return session.takeFreeLock(NAME, known, TERM, TERM, clientMicros);
+    private FoundLock<Lease> take(long nonce, long clientMicros) {
+        return session.takeFreeLock(NAME, nonce, TERM, TERM, clientMicros);
     }
 
     @Test
     void itStoresTheTokenAndTheMark_andNoClockTakesTheTokenBackOrFarAhead() {
-        try (Lease lease = take(null, 5).orElseThrow().lease()) {
+        try (Lease lease = take(0, 5).lease()) {
             assertThat(lease.fetchAndAdd(0, 0)).isEqualTo(5);
             assertThat(lease.fetchAndAdd(Long.BYTES, 0)).isEqualTo(ReservedNames.LOCK_MARK);
         }
-        Lease.OfLock behind = take(null, Long.MIN_VALUE).orElseThrow();
+        FoundLock<Lease> behind = take(0, Long.MIN_VALUE);
         behind.lease().close();
         assertThat(behind.token()).isEqualTo(6);
-        assertThat(take(null, Long.MAX_VALUE).orElseThrow().token()).isBetween(7L, System.currentTimeMillis() * 1000);
+        assertThat(take(0, Long.MAX_VALUE).token()).isBetween(7L, System.currentTimeMillis() * 1000);
     }
 
     @ParameterizedTest
@@ -55,24 +56,34 @@ final class LockDeskTest {
     void aLeaseOnEitherCellIsAHold(int cell) {
         NamedMemory lock = session.openOrCreate(NAME, ReservedNames.LOCK_BYTES);
         try (Lease _ = session.acquireWrite(lock.address().plus(cell), LockCells.CELL_BYTES, TERM)) {
-            assertThat(take(null, 5)).isEmpty();
+            assertThat(take(0, 5).lease()).isNull();
+            assertThat(take(0, 5).memory().get().address()).isEqualTo(lock.address());
         }
-        assertThat(take(lock, 1).orElseThrow().token()).isOne();
+        assertThat(take(0, 1).token()).isOne();
     }
 
     @Test
-    void aLockThatWasFreedIsNotTakenForItsSuccessor() {
-        NamedMemory freed = session.openOrCreate(NAME, ReservedNames.LOCK_BYTES);
-        session.freeNamed(NAME);
-        assertThatThrownBy(() -> take(freed, 5)).isInstanceOf(NoSuchNameException.class);
-        NamedMemory _ = session.openOrCreate(NAME, ReservedNames.LOCK_BYTES);
-        assertThatThrownBy(() -> take(freed, 5)).isInstanceOf(NoSuchNameException.class);
+    void itCreatesAndFollowsTheEntryOfAClustersLock_whichAClientsLookupFindsToo() {
+        FoundLock<Lease> first = take(-1, 5);
+        assertThat(take(-2, 5).lease()).isNull();
+        try (Session cluster = Session.connect(Cluster.parse(node.address().toString()), SessionOptions.defaults())) {
+            assertThat(cluster.open(NAME).address()).isEqualTo(first.memory().get().address());
+        }
+        assertThat(session.names()).map(NameEntry::name).containsExactly(NAME + "@1fffffffffffff", "catalogue/named memory/" + NAME);
+    }
+
+    @Test
+    void itLeavesAnEntryThatLeadsNowhereToTheClient() {
+        NamedMemory _ = session.openOrCreate("catalogue/named memory/" + NAME, ReservedNames.ENTRY_BYTES);
+        assertThat(take(-1, 5)).isNull();
+        assertThat(session.takeFreeLock(NAME + "a".repeat(220), -1, TERM, TERM, 5)).isNull();
+        assertThat(session.names()).hasSize(1);
     }
 
     @Test
     void otherMemoryIsNoLock() {
         NamedMemory _ = session.openOrCreate("plain", ReservedNames.LOCK_BYTES);
-        assertThatIllegalArgumentException().isThrownBy(() -> session.takeFreeLock("plain", null, TERM, TERM, 5));
+        assertThatIllegalArgumentException().isThrownBy(() -> session.takeFreeLock("plain", 0, TERM, TERM, 5));
     }
 
     @Test
@@ -82,7 +93,9 @@ final class LockDeskTest {
                 Session owner = Session.connect(guarded.address(), SessionOptions.defaults());
                 Session reader = Session.connect(guarded.address(), SessionOptions.defaults().withPrincipal("reader"))) {
             NamedMemory lock = owner.openOrCreate(NAME, ReservedNames.LOCK_BYTES);
-            assertThatThrownBy(() -> reader.takeFreeLock(NAME, null, TERM, TERM, 5)).isInstanceOf(AccessDeniedException.class);
+            assertThatThrownBy(() -> reader.takeFreeLock(NAME, 0, TERM, TERM, 5)).isInstanceOf(AccessDeniedException.class);
+            assertThat(reader.takeFreeLock(NAME, -1, TERM, TERM, 5)).isNull();
+            assertThat(owner.names()).hasSize(1);
             assertThat(owner.acquireWrite(lock, TERM).fetchAndAdd(0, 0)).isZero();
         }
     }

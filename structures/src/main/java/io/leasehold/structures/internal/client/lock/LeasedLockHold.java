@@ -12,12 +12,14 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.async.HoldTimer;
+import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a hold on an unreplicated lock. Thread-safe.
@@ -54,12 +57,13 @@ public final class LeasedLockHold implements Hold {
     private volatile @Nullable Future<?> timer;
 
     /// @param life the longest that the node lets a lease live
-    private record Cells(Session session, NamedMemory memory, Duration life) {
+    private record Cells(Session session, Supplier<NamedMemory> lock, Duration life) {
         Duration period() {
             return periodOf(life);
         }
 
         Lease lease(int cell, Duration wait) {
+            NamedMemory memory = lock.get();
             return session.acquire(memory, LeaseRequest.write(memory.address().plus((long) cell * LockCells.CELL_BYTES),
                     LockCells.CELL_BYTES, termWithin(life)).withMaxLife(life).withPatience(wait).autoExtended());
         }
@@ -75,27 +79,34 @@ public final class LeasedLockHold implements Hold {
     /// Tries to acquire the lock in the named memory `name`, for up to `timeout` and a short time at most.
     ///
     /// @throws LeaseConflictException if the lock was freed meanwhile; even `tryLock` then has to try again
-    public static Optional<LeasedLockHold> begin(Session session, String name, Duration timeout, InstantSource wallClock) {
+    public static Optional<LeasedLockHold> begin(Session session, String name, Duration timeout, InstantSource wallClock, Pacing pacing) {
+        boolean isOfCluster = session.isOfCluster();
+        Session node = isOfCluster ? LockNode.of(session, pacing) : session;
+        if (node != null) {
+            Duration life = lifeAt(node);
+            FoundLock<Lease> found = node.takeFreeLock(name, isOfCluster ? pacing.random().nextLong() | 1 : 0, termWithin(life), life,
+                    micros(wallClock.instant()));
+            if (found != null) {
+                Cells cells = new Cells(node, found.memory(), life);
+                Lease taken = found.lease();
+                return taken != null ? Optional.of(start(cells, taken, found.token(), !found.hasPeers()))
+                        : contendOffCarrier(cells, timeout, wallClock);
+            }
+        }
         // A lock lies beside its name. A holder on another node would not notice that a restart has given the name away.
-        NamedMemory known = !session.isOfCluster() ? null
+        NamedMemory memory = !isOfCluster ? session.openOrCreate(name, ReservedNames.LOCK_BYTES)
                 : session.openOrCreate(name, ReservedNames.LOCK_BYTES, Placement.on(session.roster().lockNode()));
-        Session part = known == null ? session : session.on(known.address().node());
-        Duration life = Comparators.min(LIFE, part.maxTerm());
-        return takeIfFree(part, name, known, life, wallClock).or(() -> {
-            Cells cells = new Cells(part, known != null ? known : part.openOrCreate(name, ReservedNames.LOCK_BYTES), life);
-            // A contender that stood still with one cell would keep the holder from changing to it.
-            return Threads.offCarrier(Threads.waiter("leasehold-lock-attempt"), () -> contend(cells, timeout, wallClock));
-        });
+        Session part = isOfCluster ? session.on(memory.address().node()) : session;
+        return contendOffCarrier(new Cells(part, () -> memory, lifeAt(part)), timeout, wallClock);
     }
 
-    private static Optional<LeasedLockHold> takeIfFree(Session node, String name, @Nullable NamedMemory known, Duration life,
-            InstantSource wallClock) {
-        try {
-            return node.takeFreeLock(name, known, termWithin(life), life, micros(wallClock.instant()))
-                    .map(taken -> start(new Cells(node, taken.memory(), life), taken.lease(), taken.token(), !taken.hasPeers()));
-        } catch (NoSuchNameException e) {
-            throw known == null ? e : freed(e);
-        }
+    private static Duration lifeAt(Session node) {
+        return Comparators.min(LIFE, node.maxTerm());
+    }
+
+    /// A contender that stood still with one cell would keep the holder from changing to it.
+    private static Optional<LeasedLockHold> contendOffCarrier(Cells cells, Duration timeout, InstantSource wallClock) {
+        return Threads.offCarrier(Threads.waiter("leasehold-lock-attempt"), () -> contend(cells, timeout, wallClock));
     }
 
     private static Optional<LeasedLockHold> contend(Cells cells, Duration timeout, InstantSource wallClock) {

@@ -1,0 +1,35 @@
+package io.leasehold.structures.internal.client.lock;
+
+import com.google.common.collect.MapMaker;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.structures.internal.retry.Pacing;
+import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the node that keeps the unreplicated locks of a session's cluster. Thread-safe.
+///
+/// That node may have been discarded without knowing it, so the client first compares the rosters of the registrars. One comparison
+/// serves all acquisitions for a moment, which a command waits out after it has discarded a node.
+public final class LockNode {
+    public static final long TRUST_NANOS = 250_000_000;
+
+    /// When the last comparison of each session began.
+    private static final ConcurrentMap<Session, Long> COMPARED_NANOS = new MapMaker().weakKeys().makeMap();
+
+    private LockNode() {
+    }
+
+    /// Returns the session's part at that node; `null` if the node may be down, and all registrars have to be asked.
+    static @Nullable Session of(Session cluster, Pacing pacing) {
+        long nowNanos = pacing.clock().getAsLong();
+        Long comparedNanos = COMPARED_NANOS.get(cluster);
+        Roster roster = cluster.roster();
+        if (comparedNanos == null || nowNanos - comparedNanos >= TRUST_NANOS) {
+            roster.compare();
+            COMPARED_NANOS.put(cluster, nowNanos);
+        }
+        int node = roster.lockNode();
+        return roster.isConnected(node) && roster.seemsWell(node) ? cluster.on(node) : null;
+    }
+}
