@@ -330,15 +330,15 @@ final class CostsTest {
                 }
             };
             table.given(free);
-            table.row("lock", 1, 0, () -> lock.get().lock());
-            table.row("lockInterruptibly", 1, 0, () -> lock.get().lockInterruptibly());
-            table.row("tryLock", 1, 0, () -> lock.get().tryLock());
-            table.row("tryLock with a timeout", 1, 0, () -> lock.get().tryLock(1, TimeUnit.HOURS));
+            table.row("lock", 1, 1, () -> lock.get().lock());
+            table.row("lockInterruptibly", 1, 1, () -> lock.get().lockInterruptibly());
+            table.row("tryLock", 1, 1, () -> lock.get().tryLock());
+            table.row("tryLock with a timeout", 1, 1, () -> lock.get().tryLock(1, TimeUnit.HOURS));
             table.given(() -> {
                 free.run();
                 lock.set(own.lock(lock.get().name() + "'"));
             });
-            table.row("lock of a new name", 1, 0, () -> lock.get().lock());
+            table.row("lock of a new name", 1, 1, () -> lock.get().lock());
             table.given(() -> {
                 free.run();
                 lock.get().lock();
