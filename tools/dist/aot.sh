@@ -6,8 +6,12 @@
 # Cached machine code may not suit the processor of another host that shares the cache.
 portable=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 
-# is_intact FILE: the JVM maps a cache unchecked, and would crash at each start.
-is_intact() { [[ -r "$1" && -r "$1.sum" && "$(cksum <"$1")" = "$(<"$1.sum")" ]]; }
+# sums_of FILE: those of a cache and of the jars, without their names, since both may move. The JVM maps a damaged cache unchecked, and
+# would crash at each start. Before 25.0.4 it also runs a cache's classes in place of those of a jar that has changed (JDK-8377932).
+sums_of() { cksum "$1" "$home"/lib/*.jar | cut -d ' ' -f 1,2 | LC_ALL=C sort; }
+
+# is_intact FILE
+is_intact() { [[ -r "$1" && -r "$1.sum" && "$(sums_of "$1")" = "$(<"$1.sum")" ]]; }
 
 # install_aot_caches: makes the caches beside the jars, for all users, as the build of an image does.
 install_aot_caches() {
@@ -66,6 +70,6 @@ make_aot_cache() {
       io.leasehold.tools.TrainingMain "$1" "$work/data" &&
       without_java_environment nice "${java[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$work/run" "-XX:AOTCache=$work/cache" \
         -cp "$class_path" &&
-      cksum <"$work/cache" >"$work/sum" && sync "$work/cache" "$work/sum" && mv -f "$work/sum" "$2.sum" && mv -f "$work/cache" "$2"
+      sums_of "$work/cache" >"$work/sum" && sync "$work/cache" "$work/sum" && mv -f "$work/sum" "$2.sum" && mv -f "$work/cache" "$2"
   } >"$work/log" 2>&1 && rm -rf "$work"
 }

@@ -60,12 +60,26 @@ final class LauncherTest {
                 "home=$PWD jdk=$PWD class_path=none java=(\"$PWD/trainer\"); exec 7>lock; use_aot_cache node; wait; echo \"${java[*]}\"");
     }
 
-    @Test
-    void aDamagedCacheCostsOneStart_andItsTrainingInheritsNothing() throws Exception {
+    private void unpack() throws Exception {
         Files.createDirectory(root.resolve("lib"));
         Files.writeString(root.resolve("lib/a.jar"), "");
         Files.writeString(root.resolve("lib/modules"), "");
         assertThat(Files.writeString(root.resolve("trainer"), TRAINER).toFile().setExecutable(true)).isTrue();
+    }
+
+    @Test
+    void anInstalledCacheIsNotUsedWithOtherJars() throws Exception {
+        unpack();
+        bash(Map.of(), "home=$PWD class_path=none java=(\"$PWD/trainer\"); install_aot_caches");
+        assertThat(start()).contains("AOTCache=" + root.resolve("lib/node.aot"));
+
+        Files.writeString(root.resolve("lib/a.jar"), "the next release");
+        assertThat(start()).doesNotContain("AOTCache");
+    }
+
+    @Test
+    void aDamagedCacheCostsOneStart_andItsTrainingInheritsNothing() throws Exception {
+        unpack();
         assertThat(start()).doesNotContain("AOTCache");
         Path cache = Path.of(start().replaceFirst(".*-XX:AOTCache=(\\S+).*", "$1"));
 
