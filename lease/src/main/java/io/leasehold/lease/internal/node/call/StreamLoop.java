@@ -27,6 +27,8 @@ final class StreamLoop {
     private static final System.Logger LOG = System.getLogger(StreamLoop.class.getName());
     private static final long PATIENCE_MIN_NANOS = 20_000;
     private static final long PATIENCE_MAX_NANOS = 200_000;
+    /// After so many sleeps in a row that no polling would have bridged, the load is light, and the loop sleeps as soon as it has worked.
+    private static final int LONG_SLEEPS = 4;
     /// While only shared memory is busy, the loop makes system calls once in so many rounds.
     private static final int ROUNDS_PER_SELECT = 32;
     private static final long SHRINK_NANOS = 1_000_000_000;
@@ -53,6 +55,7 @@ final class StreamLoop {
     private long shrunkNanos;
     private long holdPolledNanos;
     private int rounds;
+    private int longSleeps;
     private boolean areCoresBusy;
     private boolean hasGrownBuffers;
 
@@ -147,7 +150,7 @@ final class StreamLoop {
             busyNanos = clock.getAsLong();
             patienceNanos = Math.min(PATIENCE_MAX_NANOS, patienceNanos + patienceNanos / 8);
         }
-        boolean sleeps = hasWorked ? areCoresBusy && awake.isEmpty() && !yields()
+        boolean sleeps = hasWorked ? longSleeps >= LONG_SLEEPS || (areCoresBusy && awake.isEmpty() && !yields())
                 : nowNanos - busyNanos > patienceNanos || (pollsSockets && !yields());
         if (sleeps) {
             sleep(nowNanos);
@@ -221,7 +224,9 @@ final class StreamLoop {
             patienceNanos = Math.max(PATIENCE_MIN_NANOS, patienceNanos / 2);
             selector.select(onSelected, !holders.isEmpty() ? HOLD_POLL_MILLIS
                     : hasGrownBuffers ? TimeUnit.NANOSECONDS.toMillis(SHRINK_NANOS) : 0);
+            longSleeps = clock.getAsLong() - busyNanos > PATIENCE_MAX_NANOS ? Math.min(LONG_SLEEPS, longSleeps + 1) : 0;
         } else {
+            longSleeps = 0;
             selector.selectNow(onSelected);
         }
     }
