@@ -37,6 +37,9 @@ public interface ResidentMemory {
     /// Replaces each of the first `count` addresses by the aligned word there. Their cache misses overlap.
     void gather(long[] addresses, int count);
 
+    /// Brings the lines at the first `count` addresses into the processor's cache. It returns nothing of them, so it takes any address.
+    void prefetch(long[] addresses, int count);
+
     /// Writes a word that no client changes by atomics, after all earlier writes.
     void setWord(long address, long word);
 
@@ -84,6 +87,9 @@ public interface ResidentMemory {
     ///
     /// @throws Declined if the caller is no longer admitted
     void pause();
+
+    /// A number that changes whenever the pointers that the engine has read may have become stale.
+    long generation();
 
     /// Whether this request has had to wait for another.
     boolean hasWaited();

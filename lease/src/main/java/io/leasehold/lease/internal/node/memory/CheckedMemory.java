@@ -21,6 +21,8 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
     private final Atomics atomics;
     private final Chores chores;
     private final LongSupplier clock;
+    @SuppressWarnings("UnusedVariable") // The compiler would drop loads whose result goes nowhere.
+    private long prefetched;
 
     /// Creates the view on the control thread.
     ///
@@ -70,17 +72,10 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
     /// The offset of a range that lies in the heap.
     private long checked(long address, long lengthBytes) {
         long offset = address - firstAddress;
-        Allocation _ = spaceOf(offset, lengthBytes);
-        return offset;
-    }
-
-    /// Every access lies in a space that this has returned.
-    private Allocation spaceOf(long offset, long lengthBytes) {
-        Allocation space = offset % Long.BYTES != 0 || lengthBytes < 0 ? null : residence.find(offset, lengthBytes);
-        if (space == null) {
-            throw new Declined("a pointer leads out of the heap");
+        if (offset % Long.BYTES != 0 || lengthBytes < 0 || !residence.contains(offset, lengthBytes)) {
+            throw Declined.damaged("a pointer leads out of the heap");
         }
-        return space;
+        return offset;
     }
 
     @Override
@@ -139,19 +134,24 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
 
     @Override
     public void gather(long[] addresses, int count) {
-        Allocation space = root;
         for (int i = 0; i < count; i++) {
-            addresses[i] -= firstAddress;
-            // Neighbours tend to lie in one chunk.
-            if (addresses[i] % Long.BYTES != 0 || !space.covers(addresses[i], Long.BYTES)) {
-                space = spaceOf(addresses[i], Long.BYTES);
-            }
+            addresses[i] = checked(addresses[i], Long.BYTES);
         }
         // Only in so short a loop does the processor have many loads in flight.
         for (int i = 0; i < count; i++) {
             addresses[i] = memory.word(addresses[i]);
         }
         VarHandle.acquireFence();
+    }
+
+    @Override
+    public void prefetch(long[] addresses, int count) {
+        prefetched = memory.touch(addresses, count, firstAddress);
+    }
+
+    @Override
+    public long generation() {
+        return residence.generation();
     }
 
     @Override

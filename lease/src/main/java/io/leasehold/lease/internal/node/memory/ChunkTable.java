@@ -16,6 +16,8 @@ final class ChunkTable {
     private final Allocation[] spaces;
     /// Their offsets, and behind those one that no range has.
     private final long[] starts;
+    /// With these a check reads no space, each of which would be another miss of the cache.
+    private final long[] ends;
     private final int pageShift;
     /// For each page, the index from which to look for its spaces. Small ones share a page, and must not replace each other's hint.
     private final int[] hints = new int[HINTS];
@@ -24,14 +26,21 @@ final class ChunkTable {
         this.spaces = spaces.toArray(Allocation[]::new);
         Arrays.sort(this.spaces, Comparator.comparingLong(Allocation::offset));
         starts = LongStream.concat(Arrays.stream(this.spaces).mapToLong(Allocation::offset), LongStream.of(Long.MAX_VALUE)).toArray();
+        ends = Arrays.stream(this.spaces).mapToLong(space -> space.offset() + space.lengthBytes()).toArray();
         long bytes = spaces.stream().mapToLong(Allocation::lengthBytes).sum();
         pageShift = Math.max(PAGE_SHIFT_MIN, Long.SIZE - Long.numberOfLeadingZeros(bytes / PAGES));
     }
 
     /// The root or chunk that holds all of the range.
     @Nullable Allocation find(long offset, long lengthBytes) {
+        int at = indexOf(offset, lengthBytes);
+        return at < 0 ? null : spaces[at];
+    }
+
+    /// The place of that space, or -1.
+    int indexOf(long offset, long lengthBytes) {
         if (offset < starts[0] || offset == Long.MAX_VALUE) {
-            return null;
+            return -1;
         }
         int place = (int) (offset >>> pageShift) & (HINTS - 1);
         long page = offset >>> pageShift << pageShift;
@@ -44,6 +53,6 @@ final class ChunkTable {
         while (starts[at + 1] <= offset) {
             at++;
         }
-        return spaces[at].covers(offset, lengthBytes) ? spaces[at] : null;
+        return lengthBytes <= ends[at] - offset ? at : -1;
     }
 }

@@ -52,6 +52,8 @@ public final class EngineHeapLock {
     /// `null` until there is a reader without the locks.
     private @Nullable Reuses reuses;
     private boolean hasWaited;
+    /// How often the engine has taken the gate.
+    private long generation;
     private @Nullable Guest guest;
     private boolean isCollecting;
     private final Set<Runnable> waiters = new LinkedHashSet<>();
@@ -70,9 +72,14 @@ public final class EngineHeapLock {
         if (waits) {
             awaitTurn();
         }
-        gate.lock();
+        takeGate();
         guest = caller;
         hasWaited = waits;
+    }
+
+    private void takeGate() {
+        gate.lock();
+        generation++;
     }
 
     private void awaitTurn() {
@@ -129,8 +136,12 @@ public final class EngineHeapLock {
         }
     }
 
-    @Nullable Allocation find(long offset, long lengthBytes) {
-        return chunks.find(offset, lengthBytes);
+    boolean contains(long offset, long lengthBytes) {
+        return chunks.indexOf(offset, lengthBytes) >= 0;
+    }
+
+    long generation() {
+        return generation;
     }
 
     boolean has(HeapKind kind, long bytes) {
@@ -179,7 +190,7 @@ public final class EngineHeapLock {
             // After a timeout the engine lacks the memory, which it finds out anyway.
             boolean _ = Uninterruptibles.awaitUninterruptibly(supplied, SUPPLY_WAIT);
         } finally {
-            gate.lock();
+            takeGate();
         }
         requireGuest();
     }
@@ -187,7 +198,7 @@ public final class EngineHeapLock {
     void pause() {
         if (gate.hasQueuedThreads()) {
             gate.unlock();
-            gate.lock();
+            takeGate();
             requireGuest();
         }
     }

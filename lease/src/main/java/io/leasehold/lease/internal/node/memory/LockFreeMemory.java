@@ -35,6 +35,12 @@ final class LockFreeMemory extends CheckedMemory implements ReaderMemory {
         }
     }
 
+    /// [#isValid] tells afterwards whether anything was stale.
+    @Override
+    public long generation() {
+        return since;
+    }
+
     @Override
     void requireLocks() {
         throw new Declined("a reader without locks changes nothing");

@@ -15,10 +15,12 @@ final class MemoryViews {
 
     private final ByteBuffer[] bytes;
     private final LongBuffer[] words;
+    private final long lastWord;
 
     MemoryViews(MemorySegment memory) {
         bytes = new ByteBuffer[(int) (memory.byteSize() >>> VIEW_SHIFT) + 1];
         words = new LongBuffer[bytes.length];
+        lastWord = memory.byteSize() - Long.BYTES;
         for (int i = 0; i < bytes.length; i++) {
             long start = (long) i << VIEW_SHIFT;
             bytes[i] = memory.asSlice(start, Math.min(VIEW_BYTES_MAX, memory.byteSize() - start)).asByteBuffer();
@@ -36,6 +38,16 @@ final class MemoryViews {
 
     long word(long offset) {
         return words[view(offset)].get(wordIndex(offset));
+    }
+
+    /// Loads the word at each address, or the nearest one in the memory, and returns their sum. The loop is so short that the processor has
+    /// many loads in flight.
+    long touch(long[] addresses, int count, long firstAddress) {
+        long sum = 0;
+        for (int i = 0; i < count; i++) {
+            sum += word(Math.max(0, Math.min(addresses[i] - firstAddress, lastWord)));
+        }
+        return sum;
     }
 
     void setWord(long offset, long word) {

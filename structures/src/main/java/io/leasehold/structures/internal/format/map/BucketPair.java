@@ -104,6 +104,24 @@ public final class BucketPair {
         memory.read(subtable + SubtableShape.offset(second), words, SubtableShape.COMBINED_WORDS, SubtableShape.COMBINED_WORDS);
     }
 
+    /// As [#nextCandidate] from 0, in the node's own memory. It reads the second combined bucket only if the first has no candidate.
+    public int readFirstCandidate(ResidentMemory memory, long subtableAddress, int fingerprint) {
+        subtable = subtableAddress;
+        for (int start = 0; start < WORDS; start += SubtableShape.COMBINED_WORDS) {
+            memory.read(subtable + SubtableShape.offset(start == 0 ? first : second), words, start, SubtableShape.COMBINED_WORDS);
+            for (int i = start + 1; i < start + SubtableShape.COMBINED_WORDS; i++) {
+                if (isCandidate(i, fingerprint)) {
+                    return i;
+                }
+            }
+        }
+        return WORDS;
+    }
+
+    private boolean isCandidate(int index, int fingerprint) {
+        return SlotWord.fingerprint(words[index]) == fingerprint && !SubtableShape.isHeader(index) && !SlotWord.isEmpty(words[index]);
+    }
+
     private void copy(MemorySegment from, int start) {
         MemorySegment.copy(from, LittleEndian.WORD, 0, words, start, SubtableShape.COMBINED_WORDS);
     }
@@ -115,7 +133,7 @@ public final class BucketPair {
     /// The index of the first slot from `from` on that is taken and has `fingerprint`; [#WORDS] if there is none.
     public int nextCandidate(int fingerprint, int from) {
         int i = from;
-        while (i < WORDS && (SlotWord.fingerprint(words[i]) != fingerprint || SubtableShape.isHeader(i) || SlotWord.isEmpty(words[i]))) {
+        while (i < WORDS && !isCandidate(i, fingerprint)) {
             i++;
         }
         return i;

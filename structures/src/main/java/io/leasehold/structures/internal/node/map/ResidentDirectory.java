@@ -26,6 +26,20 @@ public final class ResidentDirectory {
 
     /// The entry for the keys with `hash`.
     long entry(long hash) {
+        locate();
+        return memory.word(MapRoot.entryAddress(table, HashBits.suffix(hash, depth)));
+    }
+
+    /// As [#entry], for the first `count` of several hashes.
+    void entries(long[] hashes, long[] into, int count) {
+        locate();
+        for (int i = 0; i < count; i++) {
+            into[i] = MapRoot.entryAddress(table, HashBits.suffix(hashes[i], depth));
+        }
+        memory.gather(into, count);
+    }
+
+    private void locate() {
         table = root.depthAddress();
         long depthWord = memory.word(table);
         if (MapRoot.movedTo(depthWord) != 0) {
@@ -36,11 +50,10 @@ public final class ResidentDirectory {
             throw Declined.damaged("the directory has an impossible depth");
         }
         depth = (int) depthWord;
-        return memory.word(MapRoot.entryAddress(table, HashBits.suffix(hash, depth)));
     }
 
     int depth() {
-        long _ = entry(0);
+        locate();
         return depth;
     }
 

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// one-sided client, and the caller looks again. Whatever would mean waiting for such a client is [Declined] instead, and what
 /// a dead one has left undone is finished.
 public final class ResidentMap {
+    public static final int EXPECTED_MAX = Prefetcher.KEYS_MAX;
+
     /// With short entries, so many take about the mebibyte of a core's own cache.
     private static final int CACHED_SLOTS = 8192;
     /// The engine keeps no copy of a longer block, unless the map is managed.
@@ -61,12 +63,14 @@ public final class ResidentMap {
     private int keyAt;
     private int keyBytes;
     private long hash;
+    /// The key's number at the prefetcher, until its first lookup.
+    private int expected = NONE;
     private boolean readsValue;
     private long subtable;
     /// The word of a slot with the key's fingerprint.
     private long candidate;
-    /// The index of the key's slot in the pair, and the word that it holds.
-    private int index;
+    /// The address of the key's slot, and the word that it holds; 0 for none.
+    private long slot;
     private long word;
 
     /// Opens the map in `memory`.
@@ -102,19 +106,32 @@ public final class ResidentMap {
         pair = new BucketPair(root.shape());
     }
 
-    /// Notes a key that will be looked up soon after the next [#prefetch()].
-    public void expect(byte[] bytes, int at, int length) {
+    /// Notes a key that will be looked up soon after the next [#prefetch].
+    ///
+    /// @param number less than [#EXPECTED_MAX]
+    public void expect(int number, byte[] bytes, int at, int length) {
+        prefetcher().set(number, hasher.hashBytesToLong(bytes, at, length));
+    }
+
+    /// Makes the lookups of the first expected keys faster, of one at least.
+    public void prefetch(int count) {
+        prefetcher().fetch(count);
+    }
+
+    private Prefetcher prefetcher() {
         if (prefetcher == null) {
             prefetcher = new Prefetcher(memory, directory, root.shape());
         }
-        prefetcher.add(hasher.hashBytesToLong(bytes, at, length));
+        return prefetcher;
     }
 
-    /// Makes the lookups of the expected keys faster.
-    public void prefetch() {
-        if (prefetcher != null) {
-            prefetcher.fetch();
-        }
+    /// As [#key], for one that was expected under `number`.
+    public void expectedKey(int number, byte[] bytes, int at, int length) {
+        source = bytes;
+        keyAt = at;
+        keyBytes = length;
+        hash = prefetcher().hash(number);
+        expected = number;
     }
 
     /// Begins with another key, which stays in `bytes` until the operation ends.
@@ -123,14 +140,14 @@ public final class ResidentMap {
         keyAt = at;
         keyBytes = length;
         hash = hasher.hashBytesToLong(bytes, at, length);
-        pair.locate(hash);
+        expected = NONE;
     }
 
     /// Begins with whichever key has `wanted` as its hash. Its entry can be removed or copied, but not inserted.
     public void anyKey(long wanted) {
         keyBytes = ANY_KEY;
         hash = wanted;
-        pair.locate(hash);
+        expected = NONE;
     }
 
     /// Sets the value that [#tryStore] writes, which stays in `bytes` until the operation ends.
@@ -168,15 +185,15 @@ public final class ResidentMap {
 
     /// The subtable of the key's buckets if the last lookup has found neither the key nor room for it; otherwise 0.
     public long fullSubtable() {
-        return index == NONE && pair.chooseEmpty(hash) == BucketPair.FULL ? subtable : 0;
+        return slot == 0 && pair.chooseEmpty(hash) == BucketPair.FULL ? subtable : 0;
     }
 
     /// Passes the hash of one of the keys that fill the [buckets][#fullSubtable] to `action`, and then returns to the present key.
     ///
     /// @param turn chooses among them
     public boolean onNeighbour(long turn, LongPredicate action) {
-        int slot = Math.floorMod(turn, BucketPair.WORDS);
-        found.read(memory, SlotWord.address(pair.word(SubtableShape.isHeader(slot) ? slot + 1 : slot)), KeyValueBlock.HEADER_BYTES);
+        int index = Math.floorMod(turn, BucketPair.WORDS);
+        found.read(memory, SlotWord.address(pair.word(SubtableShape.isHeader(index) ? index + 1 : index)), KeyValueBlock.HEADER_BYTES);
         int ownBytes = keyBytes;
         try {
             return action.test(found.hash());
@@ -205,7 +222,7 @@ public final class ResidentMap {
     /// Returns the block of the key's entry, which may have expired, or `null`.
     public @Nullable BlockBuffer find(boolean withValue) {
         readsValue = withValue;
-        return NoInline.test(ResidentMap::lookUp, this) ? found : null;
+        return (expected != NONE && isInExpectedSlot()) || NoInline.test(ResidentMap::lookUp, this) ? found : null;
     }
 
     /// Has [#find] leave a long value to [#putValue], instead of declining it.
@@ -247,7 +264,21 @@ public final class ResidentMap {
         return find(false) != null && SlotWord.address(word) == address ? found : null;
     }
 
+    /// A committed word that is not frozen is the entry for as long as its slot has it, whatever the other slots hold.
+    private boolean isInExpectedSlot() {
+        Prefetcher fetched = prefetcher();
+        candidate = fetched.word(expected);
+        slot = fetched.slot(expected);
+        expected = NONE;
+        if (candidate == 0 || memory.word(slot) != candidate || !NoInline.test(ResidentMap::readIfOfKey, this)) {
+            return false;
+        }
+        word = candidate;
+        return true;
+    }
+
     private boolean lookUp() {
+        pair.locate(hash);
         subtable = MapRoot.entrySubtable(directory.entry(hash));
         for (int hops = 0; !readPair(); hops++) {
             if (hops == HashBits.DEPTH_MAX || pair.state(hash) != BucketPair.State.MOVED) {
@@ -255,7 +286,8 @@ public final class ResidentMap {
             }
             subtable = HeaderWord.next(pair.movedHeader(), hash, root.shape().bytes());
         }
-        index = search(NONE);
+        int index = search(NONE);
+        slot = index == NONE ? 0 : pair.address(index);
         word = index == NONE ? 0 : pair.word(index);
         return index != NONE;
     }
@@ -315,7 +347,7 @@ public final class ResidentMap {
 
     /// Stores the value, in place of the entry that was found or as a new one.
     public boolean tryStore() {
-        return NoInline.test(index == NONE ? ResidentMap::tryInsert : ResidentMap::tryReplace, this);
+        return NoInline.test(slot == 0 ? ResidentMap::tryInsert : ResidentMap::tryReplace, this);
     }
 
     private boolean tryReplace() {
@@ -325,7 +357,7 @@ public final class ResidentMap {
         long block = writeBlock();
         long replaced = word;
         long fresh = SlotWord.replace(word, HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()), block / Memory.GRANULE);
-        if (!memory.compareAndSet(pair.address(index), replaced, fresh)) {
+        if (!memory.compareAndSet(slot, replaced, fresh)) {
             memory.retire(block, made.blockBytes());
             return false;
         }
@@ -335,11 +367,11 @@ public final class ResidentMap {
     }
 
     /// A frozen slot never thaws, so this moves its subtable on for the caller's next look.
-    private boolean isThawed(long slot) {
-        if (SlotWord.isFrozen(slot)) {
+    private boolean isThawed(long held) {
+        if (SlotWord.isFrozen(held)) {
             resizer().finish(hash);
         }
-        return !SlotWord.isFrozen(slot);
+        return !SlotWord.isFrozen(held);
     }
 
     private long writeBlock() {
@@ -358,21 +390,21 @@ public final class ResidentMap {
         if (!isThawed(pair.word(empty))) {
             return false;
         }
-        long slot = pair.address(empty);
+        long address = pair.address(empty);
         long block = writeBlock();
         long claim = SlotWord.claim(pair.word(empty), HashBits.fingerprint(hash), SlotWord.unitsOf(made.blockBytes()),
                 block / Memory.GRANULE);
-        if (!memory.compareAndSet(slot, pair.word(empty), hasRivals ? claim : SlotWord.commit(claim))) {
+        if (!memory.compareAndSet(address, pair.word(empty), hasRivals ? claim : SlotWord.commit(claim))) {
             memory.retire(block, made.blockBytes());
             return false;
         }
-        if (hasRivals && (!isUnrivalled(empty) || !memory.compareAndSet(slot, claim, SlotWord.commit(claim)))) {
+        if (hasRivals && (!isUnrivalled(empty) || !memory.compareAndSet(address, claim, SlotWord.commit(claim)))) {
             // If this fails too, a rival has removed the claim or a splitter has frozen it.
-            memory.compareAndSet(slot, claim, SlotWord.empty(claim));
+            memory.compareAndSet(address, claim, SlotWord.empty(claim));
             memory.retire(block, made.blockBytes());
             return false;
         }
-        index = empty;
+        slot = address;
         word = SlotWord.commit(claim);
         count(HashBits.fingerprint(hash), 1);
         return true;
@@ -389,18 +421,18 @@ public final class ResidentMap {
 
     /// Removes the entry that was found, if any.
     public boolean tryRemove() {
-        if (index == NONE) {
+        if (slot == 0) {
             return true;
         }
-        if (!isThawed(word) || !remove(pair.address(index), word)) {
+        if (!isThawed(word) || !remove(slot, word)) {
             return false;
         }
         word = 0;
         return true;
     }
 
-    private boolean remove(long slot, long entry) {
-        if (!memory.compareAndSet(slot, entry, SlotWord.empty(entry))) {
+    private boolean remove(long address, long entry) {
+        if (!memory.compareAndSet(address, entry, SlotWord.empty(entry))) {
             return false;
         }
         memory.retire(SlotWord.address(entry), found.blockBytes());
@@ -418,9 +450,9 @@ public final class ResidentMap {
         return SlotWord.isFrozen(word) ? 0 : word;
     }
 
-    /// The address of that slot with its bucket, if there is a [#word()].
+    /// The address of that slot with its bucket, if there is a [#word()] and the key was not expected.
     public long slot() {
-        return pair.withBucket(subtable, pair.address(index));
+        return pair.withBucket(subtable, slot);
     }
 
     /// Shows `action` the entries from a [position][HashBits#position] to the end of their subtable, and returns the position there. It

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.node.map;
 
+import com.google.common.collect.Lists;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.Declined;
@@ -67,8 +68,12 @@ public final class ResidentRows {
     public void prefetch(List<byte[]> keys) {
         boolean _ = visit(view -> {
             ResidentMap table = mapIn(view);
-            keys.forEach(key -> table.expect(key, 0, key.length));
-            table.prefetch();
+            for (List<byte[]> some : Lists.partition(keys, ResidentMap.EXPECTED_MAX)) {
+                for (int i = 0; i < some.size(); i++) {
+                    table.expect(i, some.get(i), 0, some.get(i).length);
+                }
+                table.prefetch(some.size());
+            }
             return true;
         });
     }

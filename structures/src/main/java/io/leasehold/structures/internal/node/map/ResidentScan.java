@@ -17,6 +17,8 @@ public final class ResidentScan {
     /// A page of a sparse map ends after so many subtables, so that other calls get their turn.
     private static final int SUBTABLES_MAX = 16;
     private static final int READS_MAX = 8;
+    private static final int PREFETCHED_MAX = 32;
+    private static final int LINES_PER_ENTRY = 4;
     private static final int KEPT_BYTES_MAX = 32 << 10;
 
     private final ResidentMemory memory;
@@ -25,6 +27,7 @@ public final class ResidentScan {
     private final BlockBuffer entry = new BlockBuffer();
     /// The position or fingerprint of each entry that is due in the upper half, and its index in the lower.
     private final long[] order;
+    private final long[] lines = new long[PREFETCHED_MAX * LINES_PER_ENTRY];
 
     /// Tells how much longer an entry with an expiry time lives.
     public interface Lives {
@@ -78,7 +81,7 @@ public final class ResidentScan {
                 return;
             }
         }
-        throw new Declined("clients keep changing the subtable");
+        throw Declined.busy("clients keep changing the subtable");
     }
 
     private long entryBytes() {
@@ -94,38 +97,67 @@ public final class ResidentScan {
 
     /// Stops after `bytesMax`, but never among the keys of one position.
     private int writeSubtable(int from, int bytesMax, Lives lives, GrowingBuffer results) {
-        int count = select(from, bytesMax == Integer.MAX_VALUE);
-        Arrays.sort(order, 0, count);
+        int count = bytesMax == Integer.MAX_VALUE && from == HashBits.position(table.suffix) ? selectAll() : select(from);
         int start = results.bytes().position();
         for (int i = 0; i < count; i++) {
             int position = (int) (order[i] >>> Integer.SIZE);
             if (results.bytes().position() - start >= bytesMax && position != order[i - 1] >>> Integer.SIZE) {
                 return position;
             }
-            writeEntry(table.words[(int) order[i]], lives, results);
+            if (i % PREFETCHED_MAX == 0) {
+                prefetch(i, Math.min(count, i + PREFETCHED_MAX));
+            }
+            writeEntry((int) order[i], lives, results);
         }
         return (from | ((1 << (HashBits.DEPTH_MAX - table.depth)) - 1)) + 1;
     }
 
-    /// A whole subtable goes by fingerprints as in `MapScan`, so that both paths show a small map alike.
-    private int select(int from, boolean isWhole) {
+    /// A map's only subtable goes by fingerprints as in `MapScan`, so that both paths show a small map alike.
+    private int selectAll() {
+        int count = 0;
+        for (int i = 0; i < table.words.length; i++) {
+            if (table.isEntry(i)) {
+                order[count++] = ((long) SlotWord.fingerprint(table.words[i]) << Integer.SIZE) | i;
+            }
+        }
+        if (table.depth == 0) {
+            Arrays.sort(order, 0, count);
+        }
+        return count;
+    }
+
+    private int select(int from) {
         table.readHashes();
         int count = 0;
         for (int i = 0; i < table.words.length; i++) {
             int position = table.isEntry(i) ? HashBits.position(table.hash(i)) : -1;
             if (position >= from) {
-                order[count++] = ((long) (isWhole ? SlotWord.fingerprint(table.words[i]) : position) << Integer.SIZE) | i;
+                order[count++] = ((long) position << Integer.SIZE) | i;
             }
         }
+        Arrays.sort(order, 0, count);
         return count;
     }
 
-    private void writeEntry(long slot, Lives lives, GrowingBuffer results) {
+    private void prefetch(int from, int to) {
+        int count = 0;
+        for (int i = from; i < to; i++) {
+            long slot = table.words[(int) order[i]];
+            for (int line = 0; line < Math.min(LINES_PER_ENTRY, SlotWord.units(slot)); line++) {
+                lines[count++] = SlotWord.address(slot) + (long) line * Memory.GRANULE;
+            }
+        }
+        memory.prefetch(lines, count);
+    }
+
+    private void writeEntry(int index, Lives lives, GrowingBuffer results) {
+        long slot = table.words[index];
         long block = SlotWord.address(slot);
         int units = SlotWord.units(slot);
         entry.read(memory, block,
                 units == SlotWord.LARGE ? KeyValueBlock.bytes(BlockBuffer.readKeyBytes(memory, block), 0) : units * Memory.GRANULE);
         requireIntact(entry.isKeyIntact() && entry.firstWord() == firstWord && SlotWord.unitsOf(entry.blockBytes()) == units);
+        table.requireOwn(index, entry.hash());
         long lifeNanos = entry.expiry() == 0 ? 0 : lives.leftNanos(entry.expiry());
         if (entry.expiry() != 0 && lifeNanos <= 0) {
             return;
@@ -145,7 +177,7 @@ public final class ResidentScan {
 
     private static void requireIntact(boolean isIntact) {
         if (!isIntact) {
-            throw new Declined("a block is damaged");
+            throw Declined.damaged("a block is not intact");
         }
     }
 }

@@ -108,11 +108,15 @@ final class ResidentSubtable {
 
     /// The hash of the entry at `index`.
     long hash(int index) {
-        long hash = hashes[index];
+        requireOwn(index, hashes[index]);
+        return hashes[index];
+    }
+
+    /// Declines unless an entry with `hash` belongs at `index`.
+    void requireOwn(int index, long hash) {
         if (HashBits.fingerprint(hash) != SlotWord.fingerprint(words[index]) || HashBits.suffix(hash, depth) != suffix) {
             throw Declined.damaged("a slot leads to an entry of another subtable");
         }
-        return hash;
     }
 
     void forward(long header) {

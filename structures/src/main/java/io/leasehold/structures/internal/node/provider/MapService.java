@@ -20,7 +20,6 @@ import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.protocol.map.ScanPage;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +30,6 @@ public final class MapService implements Service {
     private static final int ATTEMPTS_MAX = 48;
     /// The operations behind so many bytes of results are not run.
     private static final int RESULTS_BYTES_MAX = 256 << 10;
-    /// The cache holds what the engine prefetches for so many operations.
-    private static final int PREFETCHED_MAX = 255;
     /// Between calls these stand for the buffers of a stream, which may end.
     private static final ByteBuffer NO_OPERATIONS = ByteBuffer.allocate(0);
     private static final GrowingBuffer NO_RESULTS = new GrowingBuffer(0);
@@ -49,14 +46,9 @@ public final class MapService implements Service {
     private boolean isTimed;
     private long nowNanos;
     // The operation at hand.
-    private ChangeKind kind = ChangeKind.GET;
-    private long lifeNanos;
-    private int keyAt;
-    private int keyBytes;
-    private int valueAt;
-    private int valueBytes;
-    private int expectedAt;
-    private int expectedBytes;
+    private final MapOperations operation = new MapOperations();
+    /// Its number among the keys that the map expects; negative if it expects none.
+    private int expected;
     private int resultAt;
 
     /// Opens the map in `memory`.
@@ -96,6 +88,7 @@ public final class MapService implements Service {
         } finally {
             this.operations = NO_OPERATIONS;
             this.results = NO_RESULTS;
+            operation.end();
             map.trim();
         }
     }
@@ -181,19 +174,19 @@ public final class MapService implements Service {
     }
 
     private void runAll(int count) {
-        if (count > 1) {
-            check(count);
-        }
+        operation.begin(operations);
+        check(count);
+        boolean prefetches = count > 1 && map.outgrowsCache();
         map.readLongValues(isBatch);
         int start = results.bytes().position();
         int done = 0;
         try {
             for (; done < count && results.bytes().position() - start < RESULTS_BYTES_MAX; done++) {
                 resultAt = results.bytes().position();
-                if (done % PREFETCHED_MAX == 0 && count - done > 1 && map.outgrowsCache()) {
-                    prefetch(Math.min(PREFETCHED_MAX, count - done));
+                expected = prefetches ? done % ResidentMap.EXPECTED_MAX : -1;
+                if (expected == 0) {
+                    prefetch(Math.min(ResidentMap.EXPECTED_MAX, count - done));
                 }
-                parseNext();
                 if (!NoInline.test(managed == null ? MapService::tryRun : MapService::tryRunManaged, this)) {
                     throw Declined.busy("other clients keep changing the entry");
                 }
@@ -215,56 +208,53 @@ public final class MapService implements Service {
         if (count > StructureCalls.BATCH_MAX) {
             throw new Declined("the operations are too many for a call");
         }
-        int first = operations.position();
+        int first = operation.position;
         for (int i = 0; i < count; i++) {
-            parseNext();
+            operation.next();
+            if ((operation.kind.writes() && !mayWrite)
+                    || (operation.keyBytes + operation.valueBytes > StructureCalls.ENTRY_BYTES_MAX && !isLongEntry())) {
+                throw new Declined("an operation must not write in a query, and must have a short entry");
+            }
         }
-        operations.position(first);
-    }
-
-    private void prefetch(int count) {
-        int first = operations.position();
-        for (int i = 0; i < count; i++) {
-            parseNext();
-            map.expect(StructureCalls.arrayOf(operations), keyAt, keyBytes);
-        }
-        operations.position(first);
-        map.prefetch();
-    }
-
-    private void parseNext() {
-        if (!NoInline.test(MapService::parse, this)) {
-            throw new Declined("an operation must be of a known kind, must not write in a query, and must have a short entry");
-        }
-    }
-
-    private boolean parse() {
-        int code = operations.get();
-        if (code < 0 || code >= MapProtocol.KINDS.size()) {
-            return false;
-        }
-        kind = MapProtocol.KINDS.get(code);
-        lifeNanos = operations.getLong();
-        keyBytes = StructureCalls.skipBytes(operations);
-        keyAt = operations.position() - keyBytes;
-        valueBytes = StructureCalls.skipBytes(operations);
-        valueAt = operations.position() - valueBytes;
-        expectedBytes = kind.compares() ? StructureCalls.skipBytes(operations) : 0;
-        expectedAt = operations.position() - expectedBytes;
-        return (mayWrite || !kind.writes()) && (keyBytes + valueBytes <= StructureCalls.ENTRY_BYTES_MAX || isLongEntry());
+        operation.position = first;
     }
 
     private boolean isLongEntry() {
-        return managed != null ? ManagedProtocol.areLengths(keyBytes, valueBytes)
-                : isBatch && keyBytes <= KeyValueBlock.KEY_BYTES_MAX && valueBytes <= StructureCalls.VALUE_BYTES_MAX;
+        return managed != null ? ManagedProtocol.areLengths(operation.keyBytes, operation.valueBytes)
+                : isBatch && operation.keyBytes <= KeyValueBlock.KEY_BYTES_MAX && operation.valueBytes <= StructureCalls.VALUE_BYTES_MAX;
+    }
+
+    private void prefetch(int count) {
+        int first = operation.position;
+        for (int i = 0; i < count; i++) {
+            operation.next();
+            map.expect(i, operation.source, operation.keyAt, operation.keyBytes);
+        }
+        operation.position = first;
+        map.prefetch(count);
+    }
+
+    private void setKey() {
+        // Only a whole lookup tells the addresses that the older form of a call returns.
+        if (expected < 0 || !isBatch) {
+            map.key(operation.source, operation.keyAt, operation.keyBytes);
+        } else {
+            map.expectedKey(expected, operation.source, operation.keyAt, operation.keyBytes);
+        }
+    }
+
+    private void setValue(long expiry) {
+        map.value(operation.source, operation.valueAt, operation.valueBytes, expiry);
     }
 
     private boolean tryRun() {
         memory.pause();
-        byte[] source = StructureCalls.arrayOf(operations);
-        map.key(source, keyAt, keyBytes);
+        operation.next();
+        ChangeKind kind = operation.kind;
+        setKey();
         if (kind.hasValue()) {
-            map.value(source, valueAt, valueBytes, lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
+            long lifeNanos = operation.lifeNanos();
+            setValue(lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
         }
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             if (kind == ChangeKind.SET || kind == ChangeKind.PUT) {
@@ -277,7 +267,7 @@ public final class MapService implements Service {
                 map.reserve();
             } else if (action == Action.KEEP || (action == Action.WRITE ? map.tryStore() : map.tryRemove())) {
                 if (!isBatch) {
-                    reportAddress(action == Action.WRITE ? KeyValueBlock.bytes(keyBytes, valueBytes) : bytesOf(entry));
+                    reportAddress(action == Action.WRITE ? map.made().blockBytes() : bytesOf(entry));
                 }
                 if (mayWrite) {
                     map.mergeNowAndThen();
@@ -291,10 +281,12 @@ public final class MapService implements Service {
     private boolean tryRunManaged() {
         ManagedMap owner = Objects.requireNonNull(managed);
         memory.pause();
+        operation.next();
+        ChangeKind kind = operation.kind;
         if (kind.writes()) {
             return NoInline.test(MapService::tryWriteManaged, this);
         }
-        map.key(StructureCalls.arrayOf(operations), keyAt, keyBytes);
+        setKey();
         BlockBuffer entry = live(map.find(kind.readsValue()));
         report(entry);
         if (kind.readsValue()) {
@@ -306,19 +298,19 @@ public final class MapService implements Service {
     private boolean tryWriteManaged() {
         ManagedMap owner = Objects.requireNonNull(managed);
         owner.evictVictims();
-        byte[] source = StructureCalls.arrayOf(operations);
-        map.key(source, keyAt, keyBytes);
+        ChangeKind kind = operation.kind;
+        setKey();
         if (kind.hasValue()) {
-            map.value(source, valueAt, valueBytes, 0);
+            setValue(0);
         }
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             if (kind.hasValue() && !owner.prepare()) {
-                map.key(source, keyAt, keyBytes);
+                setKey();
             }
             BlockBuffer stored = owner.find(kind.readsValue());
             BlockBuffer entry = live(stored);
             Action action = report(entry);
-            if (action == Action.KEEP || (action == Action.WRITE ? owner.tryStore(stored, entry != null, lifeNanos)
+            if (action == Action.KEEP || (action == Action.WRITE ? owner.tryStore(stored, entry != null, operation.lifeNanos())
                     : owner.tryRemove(Objects.requireNonNull(entry)))) {
                 long hash = map.hash();
                 owner.finishWrite();
@@ -344,6 +336,7 @@ public final class MapService implements Service {
     /// do for that. A long value is read only now, and its damage must show before anything has changed.
     @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     private Action report(@Nullable BlockBuffer entry) {
+        ChangeKind kind = operation.kind;
         results.bytes().position(resultAt);
         if (entry == null || !kind.readsValue()) {
             beginResult(entry == null ? MapProtocol.ABSENT : MapProtocol.PRESENT, 0);
@@ -356,7 +349,7 @@ public final class MapService implements Service {
         int previousAt = result.position();
         map.putValue(result);
         if (kind.compares()) {
-            if (!Arrays.equals(result.array(), previousAt, result.position(), operations.array(), expectedAt, expectedAt + expectedBytes)) {
+            if (!operation.expects(result.array(), previousAt, result.position())) {
                 return Action.KEEP;
             }
             result.position(resultAt);
