@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
@@ -28,6 +29,7 @@ import io.leasehold.structures.internal.client.map.partitioned.PartitionMover;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
 import io.leasehold.structures.internal.client.map.partitioned.TableImage;
 import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
@@ -48,6 +50,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -92,6 +95,18 @@ final class PartitionedMapTest {
         return table.cells().stream().filter(cell -> cell.node() == node)
                 .flatMap(cell -> alone.map(cell.heap(table.local()), Codec.INT, Codec.LONG).open().keySet().stream())
                 .collect(Collectors.toSet());
+    }
+
+    @Test
+    void aBatchEncodesEachKeyOnce_forItsPartitionAndItsCall() {
+        cluster.start(0, 1, 2);
+        AtomicInteger encodings = new AtomicInteger();
+        Codec<Integer> counted = new ArrayCodec<>("counted", key -> {
+            encodings.incrementAndGet();
+            return Ints.toByteArray(key);
+        }, Ints::fromByteArray);
+        cluster.client(0, 1, 2).map("m", counted, Codec.LONG).path(AccessPath.CALLS).open().putAll(ENTRIES);
+        assertThat(encodings).hasValue(ENTRIES.size());
     }
 
     /// One of them has the first copy of the catalogue, and one the map's root.

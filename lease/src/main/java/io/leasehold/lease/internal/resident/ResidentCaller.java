@@ -43,6 +43,10 @@ public interface ResidentCaller extends Caller {
     /// @return no bytes if the node has not passed the request on, because the heap is gone or the session may not use it
     ByteBuffer callEngine(String provider, ByteBuffer request, boolean isUpdate, Duration timeout);
 
+    /// As [#callEngine], but the calling thread goes on while the node works. It may ask for the response once. A request that cannot
+    /// travel on the engine's stream leaves only then.
+    Supplier<ByteBuffer> beginEngineCall(String provider, ByteBuffer request, boolean isUpdate, Duration timeout);
+
     /// As [#callEngine], for an update that the node may hold back for a moment.
     ByteBuffer callEngineToWait(String provider, ByteBuffer request, Duration timeout);
 }

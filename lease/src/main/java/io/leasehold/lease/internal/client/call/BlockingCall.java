@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// A call for which the thread that has created it waits.
 final class BlockingCall extends ClientCall {
 
-    /// A caller that is AWAY leads, or has run out of time.
+    /// A caller that is AWAY leads, has run out of time, or has yet to come for a call that it has sent ahead.
     private enum Role { WAITING, PROMOTED, AWAY }
 
     private final Thread caller = Thread.currentThread();
@@ -67,6 +67,10 @@ final class BlockingCall extends ClientCall {
         return isPromoted;
     }
 
+    boolean isWaiting() {
+        return role.get() == Role.WAITING;
+    }
+
     boolean isPromoted() {
         return role.get() == Role.PROMOTED;
     }
@@ -76,7 +80,7 @@ final class BlockingCall extends ClientCall {
         return role.compareAndSet(Role.WAITING, Role.AWAY);
     }
 
-    /// The caller leads, so nobody else changes its role.
+    /// The caller leads or has not queued the call yet, so nobody else changes its role.
     void leave() {
         role.setRelease(Role.AWAY);
     }

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes the calls of a session on one pipe, which it connects on demand. Thread-safe.
 ///
-/// While there are calls, one thread *leads*: it reads the responses of all, and wakes each other caller once. The first caller takes that
-/// role, and hands it to the next when it has its own response. A worker leads where no caller can, and it connects and disconnects.
+/// While calls are awaited, one thread *leads*: it reads the responses of all, and wakes each other caller once. The first caller takes
+/// that role, and hands it to the next when it has its own response. A worker leads where no caller can, and it connects and disconnects.
 ///
 /// A *quick* client makes only calls of the engine. Their responses come at once, so its callers leave the sending to the next leader,
 /// unless a round trip is long. The calls of another client may take any time, and may keep something alive. So its callers send by
@@ -47,6 +47,9 @@ final class CallClient {
     /// After a longer pause the leader checks the pipe before it sends. An update to a node that is known to have gone thus fails without
     /// effect.
     private static final long PAUSE_NANOS = 200_000;
+    /// After so many calls in a row that have each followed a pause, the load is light. The node then sleeps between them, and polling
+    /// until it has woken would double what a call costs the processor.
+    private static final int LIGHT_PAUSES = 4;
     /// Callers that were woken together tend to call again, so their requests share a write if they come within this time.
     private static final long GATHER_NANOS = 500_000;
     /// Unless the link is far, parking and waking a platform thread cost more than its call, so a caller that does not lead yields first.
@@ -79,6 +82,7 @@ final class CallClient {
     // Only the leader uses these.
     private final WaitPolicy policy = new WaitPolicy();
     private long heardNanos;
+    private int pauses;
     private long heartbeatsAtPing;
     private long roundTripNanosMin = Long.MAX_VALUE;
 
@@ -205,6 +209,24 @@ final class CallClient {
         }
     }
 
+    /// Sends a call of a quick client as far as that is possible now. Nobody need read its response before the same thread [#await]s it.
+    BlockingCall sendAhead(String provider, long allocation, boolean isUpdate, ByteBuffer request) {
+        BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, true, null);
+        call.leave();
+        start(call, UNLIMITED_NANOS);
+        return call;
+    }
+
+    /// Waits for the response to a call that was [sent ahead][#sendAhead]. It keeps the interrupt status.
+    ByteBuffer await(BlockingCall call) {
+        call.resume();
+        if (!call.isDone() && hasLeader.compareAndSet(false, true)) {
+            call.promote();
+        }
+        boolean _ = NoInline.test(follow, call);
+        return call.result();
+    }
+
     private void extend(BlockingCall call, Supplier<Duration> extension) {
         long moreNanos = 0;
         try {
@@ -263,14 +285,12 @@ final class CallClient {
         if (now != null && isUsable(now)) {
             long startNanos = clock.getAsLong();
             boolean isTimed = isQuick && !now.hasCalls() && holds.get() == 0;
+            pauses = startNanos - heardNanos > PAUSE_NANOS ? Math.min(LIGHT_PAUSES, pauses + 1) : 0;
             begin(now, startNanos);
-            int waiters = now.count() + returning.get();
-            Predicate<BlockingCall> poll = call -> (now.tryReceive() && call.isDone()) || now.failure() != null;
-            boolean hasResponse = !now.pipe.needsRoom() && (now.pipe.isSocket() ? policy.awaitSocket(own, poll, waiters)
-                    : policy.await(own, poll, isQuick ? 1 : waiters));
-            long nowNanos = hasResponse ? hear() : startNanos;
+            long nowNanos = !(isQuick && pauses == LIGHT_PAUSES) && poll(now, own, BlockingCall::isDone) ? hear() : startNanos;
             while (!own.isDone() && isUsable(now) && own.deadlineNanos - nowNanos > 0) {
-                nowNanos = exchange(now, own.deadlineNanos - nowNanos);
+                // The pieces of a long response follow each other sooner than the node could wake this thread.
+                nowNanos = own.response != null && poll(now, own, _ -> true) ? hear() : exchange(now, own.deadlineNanos - nowNanos);
             }
             if (isTimed && own.isDone() && nowNanos - startNanos < roundTripNanosMin) {
                 roundTripNanosMin = nowNanos - startNanos;
@@ -288,12 +308,24 @@ final class CallClient {
         return own.isDone();
     }
 
+    /// Receives for as long as polling pays, and returns whether what has come is `enough`, or the pipe has failed.
+    private boolean poll(CallsInFlight now, BlockingCall own, Predicate<BlockingCall> enough) {
+        int waiters = now.count() + returning.get();
+        Predicate<BlockingCall> poll = call -> (now.tryReceive() && enough.test(call)) || now.failure() != null;
+        return !own.isDone() && !now.pipe.needsRoom()
+                && (now.pipe.isSocket() ? policy.awaitSocket(own, poll, waiters) : policy.await(own, poll, isQuick ? 1 : waiters));
+    }
+
     /// Takes the first steps of a leader, none of which waits.
     private void begin(CallsInFlight now, long nowNanos) {
-        if (!now.hasCalls() && nowNanos - heardNanos > PAUSE_NANOS) {
+        if (nowNanos - heardNanos > PAUSE_NANOS && !needsLeader(now)) {
             try {
                 now.pipe.checkPeer();
-                now.tryReceive();
+                // The end of the stream may lie behind responses that nobody has come for.
+                boolean goesOn;
+                do {
+                    goesOn = now.tryReceive() && isQuick && !needsLeader(now);
+                } while (goesOn);
             } catch (IOException e) {
                 now.fail(e);
             }
@@ -319,12 +351,14 @@ final class CallClient {
     /// Sends, sleeps until the pipe may be ready, and receives. Returns the time afterwards.
     private long exchange(CallsInFlight now, long nanosMax) {
         boolean wasBlocked = now.pipe.needsRoom();
-        if (now.send() && wasBlocked) {
+        boolean hasSent = now.send();
+        if (hasSent && wasBlocked) {
             hear();
         }
         long leftNanos = now.pipe.isQueuePair() ? UNLIMITED_NANOS : silenceNanos - (clock.getAsLong() - heardNanos);
         try {
-            if (leftNanos > 0 && now.hasCalls()) {
+            // A stream that has just taken a piece of a long request most likely takes the next too.
+            if (leftNanos > 0 && now.hasCalls() && !(hasSent && now.pipe.needsRoom())) {
                 now.pipe.await(Math.min(Math.min(leftNanos, nanosMax), returning.get() > 0 ? GATHER_NANOS : UNLIMITED_NANOS));
             }
         } catch (IOException | RuntimeException | Error e) {
@@ -377,7 +411,11 @@ final class CallClient {
 
     private boolean hasWork() {
         CallsInFlight now = line;
-        return !queued.isEmpty() || (now != null && (now.hasCalls() || !isUsable(now)));
+        return !queued.isEmpty() || (now != null && (needsLeader(now) || !isUsable(now)));
+    }
+
+    private boolean needsLeader(CallsInFlight now) {
+        return now.hasCalls() && (!isQuick || now.isAwaited());
     }
 
     private void work() {

@@ -247,6 +247,16 @@ final class CallsInFlight {
         Arrays.stream(calls).filter(Objects::nonNull).forEach(all::add);
     }
 
+    /// Whether a thread waits for one of the calls. It may miss a call that is still in the queue.
+    boolean isAwaited() {
+        for (ClientCall call : calls) {
+            if (call instanceof BlockingCall blocking && blocking.isWaiting()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Has the caller of a call in flight lead, and returns whether it has found one.
     boolean promote() {
         if (hasCalls && leaders > 0) {

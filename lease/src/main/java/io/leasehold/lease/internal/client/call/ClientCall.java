@@ -30,7 +30,7 @@ abstract class ClientCall extends Outbox.Transfer {
     final int payloadBytes;
     final long startNanos;
     volatile long deadlineNanos;
-    // Only the holder of its connection's turn uses these two.
+    // Only the holder of its connection's turn changes these two.
     /// Its number in that connection.
     int id;
     @Nullable Assembly response;

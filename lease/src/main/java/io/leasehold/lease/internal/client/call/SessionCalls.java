@@ -173,16 +173,35 @@ public final class SessionCalls {
                 return ByteBuffer.wrap(entrance.call(allocation, request));
             }
             try {
-                // A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
-                if (!hasStream || request.limit() > REQUEST_BYTES_MAX || Threads.isVital()) {
-                    started.increment();
+                started.increment();
+                if (!takesEnginesStream(request)) {
                     return providers.call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), () -> Duration.ZERO);
                 }
-                started.increment();
                 return engine.call(provider, allocation, isUpdate, request, CallClient.UNLIMITED_NANOS, () -> Duration.ZERO);
             } catch (AccessDeniedException _) {
                 return ByteBuffer.allocate(0);
             }
+        }
+
+        /// A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
+        private boolean takesEnginesStream(ByteBuffer request) {
+            return hasStream && request.limit() <= REQUEST_BYTES_MAX && !Threads.isVital();
+        }
+
+        @Override
+        public Supplier<ByteBuffer> beginEngineCall(String provider, ByteBuffer request, boolean isUpdate, Duration timeout) {
+            if (entrance != null || !takesEnginesStream(request)) {
+                return () -> callEngine(provider, request, isUpdate, timeout);
+            }
+            started.increment();
+            BlockingCall call = engine.sendAhead(provider, allocation, isUpdate, request);
+            return () -> {
+                try {
+                    return engine.await(call);
+                } catch (AccessDeniedException _) {
+                    return ByteBuffer.allocate(0);
+                }
+            };
         }
     }
 }

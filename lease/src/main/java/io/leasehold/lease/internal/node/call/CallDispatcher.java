@@ -55,6 +55,7 @@ final class CallDispatcher {
     /// heap is short, calls also wait here until the client has taken the long responses of earlier ones.
     private final SequencedSet<OpenCall> waiting = new LinkedHashSet<>();
     private boolean isAsking;
+    private boolean isAssembling;
     private int longResponses;
 
     private final class OpenCall extends Outbox.Transfer {
@@ -96,6 +97,11 @@ final class CallDispatcher {
         return !waiting.isEmpty() || !outbox.isEmpty();
     }
 
+    /// Whether the last frame has left its request incomplete.
+    boolean isAssembling() {
+        return isAssembling;
+    }
+
     /// Any thread may ask, and may get the number of calls from a moment ago.
     List<LimitUsage> limits() {
         return List.of(new LimitUsage(Limit.CALLS, calls.size(), Caller.CALLS_MAX),
@@ -109,6 +115,7 @@ final class CallDispatcher {
     /// Handles a frame. One for a call that has ended is ignored, since it may have crossed the node's last frame.
     void receive(CallFrame frame) throws MalformedMessageException {
         OpenCall call = calls.get(frame.call());
+        isAssembling = false;
         switch (frame) {
             case Request request -> open(request);
             case Data data -> {
@@ -145,7 +152,8 @@ final class CallDispatcher {
     }
 
     private void authoriseIfComplete(OpenCall call, Assembly assembly) {
-        if (!assembly.isComplete()) {
+        isAssembling = !assembly.isComplete();
+        if (isAssembling) {
             return;
         }
         Request request = call.request;

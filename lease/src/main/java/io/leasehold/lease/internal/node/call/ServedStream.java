@@ -31,13 +31,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves one stream of a session. Only the thread of its [StreamLoop] uses it, apart from the methods of [ServedConnection].
 ///
-/// A turn reads once, runs the requests that have come, and writes once. A stream for the engine shares its loop with other sessions. It
+/// A turn reads, runs the requests that have come, and then writes. A stream for the engine shares its loop with other sessions. It
 /// serves a request where that lies in the buffer, and takes none while a short response is unsent. So a client that does not read costs
 /// the node only its buffers, which count in the ledger.
 final class ServedStream implements ServedConnection {
 
     /// A turn ends after so much time, and leaves the other requests to the next.
     private static final long TURN_NANOS = 500_000;
+    /// A turn takes so many pieces of a long request or response, since a round of the loop costs several system calls.
+    private static final int PIECES_MAX = 4;
     /// A client's ping may wait behind a long request, so the node answers one unasked after so many bytes.
     private static final int UNANSWERED_BYTES_MAX = 256 << 10;
 
@@ -94,13 +96,19 @@ final class ServedStream implements ServedConnection {
         if (isHeldDue && mayRead()) {
             isHeldDue = !held.review(heldReview, this::hasRoom, clock.getAsLong());
         }
-        boolean hasWritten = hasOutput() && write();
-        if (!mayRead() || (!hasFrame && !NoInline.test(FrameStream::read, frames))) {
-            return hasWritten;
+        boolean hasWritten = false;
+        for (int pieces = 0; pieces < PIECES_MAX && hasOutput() && write(); pieces++) {
+            hasWritten = true;
         }
-        serveFrames();
-        write();
-        return true;
+        int pieces = 0;
+        while (mayRead() && (hasFrame || NoInline.test(FrameStream::read, frames))) {
+            serveFrames();
+            write();
+            if (++pieces == PIECES_MAX || hasFrame || !dispatcher.isAssembling()) {
+                break;
+            }
+        }
+        return hasWritten || pieces > 0;
     }
 
     private boolean hasOutput() {

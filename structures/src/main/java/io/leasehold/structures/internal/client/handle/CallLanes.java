@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// Gives each update of a handle a lane of [StructureCalls] for as long as it is in flight. Thread-safe.
 final class CallLanes {
@@ -29,6 +30,23 @@ final class CallLanes {
     /// Waits for a lane; [#give] must follow.
     Lane take() {
         left.acquireUninterruptibly();
+        return find();
+    }
+
+    /// A lane for a thread that may wait for another while it has this one; `null` unless half of them are left, so that such threads
+    /// cannot all wait for each other.
+    @Nullable Lane tryTakeSpare() {
+        if (!left.tryAcquire()) {
+            return null;
+        }
+        if (left.availablePermits() < StructureCalls.LANES / 2) {
+            left.release();
+            return null;
+        }
+        return find();
+    }
+
+    private Lane find() {
         // The permit stands for a lane that is free or not made yet, which a search may miss while others move.
         while (true) {
             Lane found = free.take();

@@ -167,6 +167,11 @@ public final class CallLink {
         return Objects.requireNonNull(route).call(request, StructureCalls.UPDATE, true);
     }
 
+    /// Sends a call to a [complete][#isComplete] node, without waiting for its results.
+    public SentCall sendAhead(ByteBuffer request, boolean isUpdate) {
+        return Objects.requireNonNull(route).sendAhead(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY);
+    }
+
     /// As [#newRequest] for an update that a [complete][#isComplete] node may hold back for so long, until it would have an effect.
     public static ByteBuffer newWait(long holdNanos, int bytes) {
         return newRequest(true, Integer.BYTES + bytes).putInt((int) TimeUnit.NANOSECONDS.toMicros(holdNanos));

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the requests of one [CallLink], through the handle that it has at the node, so that each update takes effect once. Thread-safe.
@@ -168,9 +169,48 @@ final class CallRoute {
         if (!isComplete) {
             return callEarlierNode(request, type);
         }
-        ByteBuffer response = attempt(request, type);
+        return resultsOf(attempt(request, type), request, type, waitsForMemory);
+    }
+
+    private @Nullable ByteBuffer resultsOf(ByteBuffer response, ByteBuffer request, byte type, boolean waitsForMemory) {
         return isDone(response) ? response.position(1)
                 : new Obstacles(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
+    }
+
+    /// See [CallLink#sendAhead].
+    SentCall sendAhead(ByteBuffer request, byte type) {
+        if (writes(type)) {
+            prepareUpdate();
+            requireRecentResponse();
+        }
+        CallLanes.Lane lane = writes(type) ? lanes.tryTakeSpare() : null;
+        if (writes(type) && lane == null) {
+            return insists -> insists ? call(request, type, true) : null;
+        }
+        long number = putHeader(request, type);
+        Supplier<ByteBuffer> sent = caller.beginEngineCall(StructureCalls.PROVIDER, lane == null ? request : lane.stamp(request),
+                writes(type), CALL_TIMEOUT);
+        return insists -> {
+            ByteBuffer response = checked(await(sent, request, lane, insists), number);
+            return insists || isDone(response) ? resultsOf(response, request, type, true) : null;
+        };
+    }
+
+    private ByteBuffer await(Supplier<ByteBuffer> sent, ByteBuffer request, CallLanes.@Nullable Lane lane, boolean repeats) {
+        try {
+            return sent.get();
+        } catch (CapacityException e) {
+            return turnedAway(request, e);
+        } catch (OutcomeUnknownException e) {
+            if (repeats) {
+                return repeat(request, e);
+            }
+            throw e;
+        } finally {
+            if (lane != null) {
+                lanes.give(lane);
+            }
+        }
     }
 
     private @Nullable ByteBuffer callEarlierNode(ByteBuffer request, byte type) {
@@ -189,12 +229,21 @@ final class CallRoute {
     }
 
     private ByteBuffer attempt(ByteBuffer request, byte type) {
+        long number = putHeader(request, type);
+        return checked(writes(type) ? update(request) : send(request), number);
+    }
+
+    /// Returns the number of the handle that it names.
+    private long putHeader(ByteBuffer request, byte type) {
         long number = handle.get();
         request.rewind().put(StructureCalls.VERSION).put(type);
         if (type != StructureCalls.OPEN) {
             request.putLong(number);
         }
-        ByteBuffer response = writes(type) ? update(request) : send(request);
+        return number;
+    }
+
+    private ByteBuffer checked(ByteBuffer response, long number) {
         if (statusOf(response) == StructureCalls.IN_DOUBT) {
             throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
         }
@@ -205,9 +254,7 @@ final class CallRoute {
     }
 
     private ByteBuffer update(ByteBuffer request) {
-        if (caller.silenceNanos() > silenceNanosMax) {
-            requireResponse();
-        }
+        requireRecentResponse();
         CallLanes.Lane lane = lanes.take();
         try {
             return send(lane.stamp(request));
@@ -219,7 +266,10 @@ final class CallRoute {
     }
 
     /// Some way into an outage, or after a pause of this process, an update thus fails without effect instead of being in doubt.
-    private void requireResponse() {
+    private void requireRecentResponse() {
+        if (caller.silenceNanos() <= silenceNanosMax) {
+            return;
+        }
         long nowNanos = memory.clock().getAsLong();
         if (nowNanos - probedNanos >= WRITER_SILENCE_NANOS_MAX) {
             ByteBuffer _ = caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1).put(StructureCalls.VERSION), false,
@@ -228,17 +278,21 @@ final class CallRoute {
         }
     }
 
-    /// A node whose Java heap is short turns a request away, which must not pass for a lack of memory in the structure.
     private ByteBuffer send(ByteBuffer request) {
         try {
             return sendOnce(request);
         } catch (CapacityException e) {
-            // There may never be room for a long request.
-            GrowingBuffer response = new GrowingBuffer(0);
-            Declines.write(new Declined(request.limit() > ResidentCaller.REQUEST_BYTES_MAX ? Declined.Reason.UNABLE : Declined.Reason.BUSY,
-                    String.valueOf(e.getMessage())), response);
-            return response.bytes().flip();
+            return turnedAway(request, e);
         }
+    }
+
+    /// A node whose Java heap is short turns a request away, which must not pass for a lack of memory in the structure.
+    private static ByteBuffer turnedAway(ByteBuffer request, CapacityException refusal) {
+        GrowingBuffer response = new GrowingBuffer(0);
+        // There may never be room for a long request.
+        Declines.write(new Declined(request.limit() > ResidentCaller.REQUEST_BYTES_MAX ? Declined.Reason.UNABLE : Declined.Reason.BUSY,
+                String.valueOf(refusal.getMessage())), response);
+        return response.bytes().flip();
     }
 
     private ByteBuffer sendOnce(ByteBuffer request) {

@@ -43,14 +43,12 @@ public record ScanPage(int position, int bytesWanted) {
         results.putInt(entry.valueBytes());
     }
 
-    /// Reads the results behind their time, and returns the next position.
-    public static int read(ByteBuffer results, Visitor visitor) {
-        int next = results.getInt();
+    /// Reads the results behind their next position.
+    public static void readEntries(ByteBuffer results, Visitor visitor) {
         while (results.hasRemaining()) {
             long lifeNanos = results.getLong();
             visitor.visit(copyOfBytes(results), copyOfBytes(results), lifeNanos);
         }
-        return next;
     }
 
     private static byte[] copyOfBytes(ByteBuffer from) {

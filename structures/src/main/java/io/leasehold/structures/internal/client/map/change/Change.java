@@ -24,6 +24,9 @@ public final class Change<V> implements Intent<V> {
     private long lifeNanos;
     private @Nullable MemorySegment storedKey;
     private @Nullable MemorySegment storedValue;
+    // The encodings, from when they are first needed until it is done.
+    private byte @Nullable [] keyBytes;
+    private byte @Nullable [] valueBytes;
     private @Nullable V previous;
     private boolean wasPresent;
     private Action action = Action.KEEP;
@@ -119,6 +122,8 @@ public final class Change<V> implements Intent<V> {
         kind = newKind;
         storedKey = null;
         storedValue = null;
+        keyBytes = null;
+        valueBytes = null;
         value = newValue;
         lifeNanos = newLifeNanos;
         previous = null;
@@ -143,6 +148,24 @@ public final class Change<V> implements Intent<V> {
     @Override
     public void done() {
         isDone = true;
+        keyBytes = null;
+        valueBytes = null;
+    }
+
+    /// The encoding of its key, which is made once. It may be the key itself, and so must not be changed.
+    public <K> byte[] keyBytes(Codec<K> keyCodec, K key) {
+        if (keyBytes == null) {
+            keyBytes = storedKey != null ? Codec.BYTES.decode(storedKey) : ArrayCodec.view(keyCodec, key);
+        }
+        return keyBytes;
+    }
+
+    /// The same for the value of a kind that writes one.
+    public byte[] valueBytes() {
+        if (valueBytes == null) {
+            valueBytes = storedValue != null ? Codec.BYTES.decode(storedValue) : ArrayCodec.view(codec, value());
+        }
+        return valueBytes;
     }
 
     /// Whether it has its result, so that a retry of its batch must leave it out.
@@ -215,6 +238,7 @@ public final class Change<V> implements Intent<V> {
     /// Addresses the entry by the stored bytes of its key.
     public Change<V> at(Stored<?> key) {
         storedKey = key.bytes();
+        keyBytes = null;
         return this;
     }
 
@@ -226,6 +250,7 @@ public final class Change<V> implements Intent<V> {
     /// See [#storedValue()].
     public Change<V> writing(@Nullable MemorySegment bytes) {
         storedValue = bytes;
+        valueBytes = null;
         return this;
     }
 

@@ -203,7 +203,7 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     }
 
     private int indexOf(K key, @Nullable MemorySegment stored) {
-        return partitionOf(stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.encode(codecs.keys(), key));
+        return partitionOf(stored != null ? stored.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.view(codecs.keys(), key));
     }
 
     @Override
@@ -253,7 +253,7 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public Change<V> run(String operation, K key, Change<V> change) {
-        return partitions.get(indexOf(key, change.storedKey())).map().run(operation, key, change);
+        return partitions.get(partitionOf(change.keyBytes(codecs.keys(), key))).map().run(operation, key, change);
     }
 
     @Override
@@ -265,7 +265,8 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     public void run(Changes<K, V> all) {
         List<Changes<K, V>> shares = partitions.stream().map(_ -> new Changes<K, V>(all.operation, all.isLoad)).toList();
         for (int i = all.from; i < all.to; i++) {
-            shares.get(indexOf(all.keys.get(i), all.changes.get(i).storedKey())).add(all.keys.get(i), all.changes.get(i));
+            Change<V> change = all.changes.get(i);
+            shares.get(partitionOf(change.keyBytes(codecs.keys(), all.keys.get(i)))).add(all.keys.get(i), change);
         }
         onEach(IntStream.range(0, shares.size()).filter(i -> shares.get(i).to > 0).boxed().toList(),
                 i -> partitions.get(i).map().run(shares.get(i)));
