@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -81,5 +84,19 @@ final class RestingHandlesTest {
             System.gc();
             return probe.get() == null;
         });
+    }
+
+    @Test
+    void aDroppedHandleLetsTheSessionsOfAClusterGoIdle() {
+        try (TestCluster cluster = Clusters.start(3, Link.TCP)) {
+            cluster.view().setIdleTimeout(Duration.ofMillis(10));
+            Session session = cluster.session(Clusters.WRITER);
+            RemoteHashMap.open(session, "map", Codec.INT, Codec.INT).putAll(Maps.toMap(IntStream.range(0, 200).boxed().toList(), _ -> 1));
+
+            Await.until(LONG, "no node has a session", () -> {
+                System.gc();
+                return cluster.sum(NodeCounts::sessions) == 0;
+            });
+        }
     }
 }
