@@ -109,7 +109,7 @@ final class ResidentHead {
         deliver(most, results, (first, left) -> {
             int count = reach(first, left);
             for (int i = 0; i < count; i++) {
-                copier.putBytes(new ElementPlace(first.segment(), first.position() + i, 0, first.runAt(), first.run()), results);
+                copier.putBytes(behind(first, i), results);
             }
             return tryChange(first, count, QueueSlot.hold(QueueSlot.TAKEN, count, ResidentSegments.TAG)) ? count : 0;
         });
@@ -118,17 +118,42 @@ final class ResidentHead {
     /// Claims elements, and appends the results of `ClaimAll`. Each has a word of its own, since it may come back alone.
     void claimAll(int most, long tag, GrowingBuffer results) {
         long claim = QueueSlot.hold(QueueSlot.CLAIMED, 1, tag);
-        deliver(most, results, (first, _) -> {
-            copier.putEntry(first.heldBy(claim), results);
-            return tryChange(first, 1, claim) ? 1 : 0;
+        deliver(most, results, (first, left) -> {
+            int count = reach(first, left);
+            int start = results.bytes().position();
+            int[] ends = new int[count];
+            for (int i = 0; i < count; i++) {
+                copier.putEntry(behind(first, i).heldBy(claim), results);
+                ends[i] = results.bytes().position();
+            }
+            int claimed = tryChangeEach(first, count, claim);
+            results.bytes().position(claimed == 0 ? start : ends[claimed - 1]);
+            return claimed;
         });
+    }
+
+    /// An element of the same run, with the word of `first`.
+    private static ElementPlace behind(ElementPlace first, int distance) {
+        return new ElementPlace(first.segment(), first.position() + distance, first.hold(), first.runAt(), first.run());
+    }
+
+    /// Gives each of `count` elements a word of its own until a client is quicker, and returns how many it has changed.
+    private int tryChangeEach(ElementPlace first, int count, long desired) {
+        int changed = 0;
+        while (changed < count && tryChange(behind(first, changed), 1, desired)) {
+            changed++;
+        }
+        return changed;
     }
 
     /// Takes elements for good without reading them, and appends the results of `Drop`.
     void drop(GrowingBuffer results) {
         results.room(Integer.BYTES + 1);
         int dropped = batch(ResidentSegments.BATCH_SLOTS_MAX, results, (first, left) -> {
-            int count = claims != null ? 1 : reach(first, left);
+            int count = reach(first, left);
+            if (claims != null) {
+                return tryChangeEach(first, count, QueueSlot.hold(QueueSlot.TAKEN, 1, ResidentSegments.TAG));
+            }
             return tryChange(first, count, QueueSlot.hold(QueueSlot.TAKEN, count, ResidentSegments.TAG)) ? count : 0;
         });
         results.bytes().putInt(dropped).put((byte) (isLast ? 1 : 0));
@@ -149,11 +174,11 @@ final class ResidentHead {
         segments.requireTurn(QueueShape.TAKING_AT);
         int start = results.bytes().position();
         int end = start;
+        int limit = Math.min(most, memory.atomicsMax());
         int taken = 0;
         isLast = false;
         try {
-            for (int steps = 0, lost = 0; taken < most && !isLast && end - start < QueueProtocol.RESULTS_FULL_BYTES
-                    && steps < memory.atomicsMax(); steps++) {
+            for (int lost = 0; taken < limit && !isLast && end - start < QueueProtocol.RESULTS_FULL_BYTES;) {
                 // A second search could find the claims of this very batch.
                 ElementPlace first = claims == null ? null : taken == 0 ? claims.first() : claims.firstKnown();
                 first = first != null ? first : segments.firstLeft();
@@ -161,7 +186,7 @@ final class ResidentHead {
                     isLast = taken == 0 || claims == null || !claims.mayHaveMore();
                     break;
                 }
-                int more = step.take(first, most - taken);
+                int more = step.take(first, limit - taken);
                 taken += more;
                 end = more > 0 ? results.bytes().position() : end;
                 results.bytes().position(end);
@@ -178,7 +203,7 @@ final class ResidentHead {
         return taken;
     }
 
-    /// How many elements of a run one CAS can take from `first` on. It takes none together with a marked one; see `Removal`.
+    /// How many elements of a run are free from `first` on, or 1 if that is not. One that is marked goes alone; see `Removal`.
     private int reach(ElementPlace first, int most) {
         int end = Math.min(Math.min(first.runAt() + QueueSlot.runCount(first.run()), layout.slots()), first.position() + most);
         int count = 1;
