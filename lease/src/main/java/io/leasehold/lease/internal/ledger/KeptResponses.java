@@ -26,12 +26,16 @@ public final class KeptResponses<L> implements AutoCloseable {
     }
 
     /// Keeps a response, which must not change, in place of the lane's last.
-    public synchronized void keep(L lane, long sequence, byte[] response) {
+    public void keep(L lane, long sequence, byte[] response) {
+        keep(lane, sequence, Pieces.of(response));
+    }
+
+    public synchronized void keep(L lane, long sequence, Pieces response) {
         if (isClosed) {
             return;
         }
         charge.usage().note();
-        Kept kept = new Kept(sequence, Pieces.of(response));
+        Kept kept = new Kept(sequence, response);
         charge.add(bytesOf(kept) - bytesOf(byLane.putLast(lane, kept)));
         if (charge.mustShrink()) {
             evict(bytesOf(kept));

@@ -14,9 +14,16 @@ public sealed interface Pieces {
         if (bytes.length <= PIECE_BYTES) {
             return bytes.length == 0 ? NONE : new Whole(bytes);
         }
-        byte[][] parts = new byte[Math.ceilDiv(bytes.length, PIECE_BYTES)][];
-        Arrays.setAll(parts, i -> Arrays.copyOfRange(bytes, i * PIECE_BYTES, Math.min(bytes.length, (i + 1) * PIECE_BYTES)));
-        return new Cut(parts, bytes.length);
+        return copyOf(bytes, 0, bytes.length);
+    }
+
+    static Pieces copyOf(byte[] bytes, int at, int length) {
+        if (length <= PIECE_BYTES) {
+            return of(Arrays.copyOfRange(bytes, at, at + length));
+        }
+        byte[][] parts = new byte[Math.ceilDiv(length, PIECE_BYTES)][];
+        Arrays.setAll(parts, i -> Arrays.copyOfRange(bytes, at + i * PIECE_BYTES, at + Math.min(length, (i + 1) * PIECE_BYTES)));
+        return new Cut(parts, length);
     }
 
     int length();

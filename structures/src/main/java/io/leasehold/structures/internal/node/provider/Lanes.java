@@ -4,6 +4,7 @@ import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.KeptResponses;
 import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
@@ -95,10 +96,8 @@ final class Lanes {
         int length = responses.position() - start;
         if (length > lane.response.length) {
             if (!mayReuse(length)) {
-                byte[] copy = new byte[length];
-                responses.get(start, copy);
                 lane.hasLongResponse = true;
-                longResponses.keep(number, lane.sequence, copy);
+                longResponses.keep(number, lane.sequence, Pieces.copyOf(StructureCalls.arrayOf(responses), start, length));
                 return;
             }
             int rounded = Math.ceilDiv(length, ROUNDING_BYTES) * ROUNDING_BYTES;
