@@ -15,6 +15,10 @@ final class DurableVictimMain {
     static final String WRITABLE = "writable";
     static final String READABLE = "readable";
     static final String SECRET = "secret";
+    /// What follows the first two of those in the names of further structures with the same rights.
+    static final String QUEUE = "-queue";
+    static final String ACKNOWLEDGED_QUEUE = "-acknowledged";
+    static final String COUNTER = "-counter";
 
     private static final long MEMORY_BYTES = 64 << 20;
     /// Each of these ends with its stream, whereas the engine's loops stay.
@@ -37,7 +41,7 @@ final class DurableVictimMain {
     }
 
     private static boolean allows(String principal, AccessPolicy.Target target, Set<AccessRight> rights) {
-        return !principal.equals("intruder") || target.name().equals(WRITABLE)
-                || (target.name().equals(READABLE) && rights.equals(Set.of(AccessRight.READ)));
+        return !principal.equals("intruder") || target.name().startsWith(WRITABLE)
+                || (target.name().startsWith(READABLE) && rights.equals(Set.of(AccessRight.READ)));
     }
 }

@@ -10,7 +10,10 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteAtomicLong;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.RemoteQueue;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// The honest client of a [DurableVictimMain]. It writes a map by calls, and now and then a replicated counter. It prints the number of its
@@ -39,6 +42,15 @@ final class HonestCallerMain {
         client.map(DurableVictimMain.WRITABLE, Codec.BYTES, Codec.BYTES).open().close();
         client.map(DurableVictimMain.READABLE, Codec.BYTES, Codec.BYTES).open().close();
         RemoteHashMap<byte[], byte[]> secret = client.map(DurableVictimMain.SECRET, Codec.BYTES, Codec.BYTES).path(AccessPath.CALLS).open();
+        for (String rights : List.of(DurableVictimMain.WRITABLE, DurableVictimMain.READABLE)) {
+            try (RemoteQueue<byte[]> plain = client.queue(rights + DurableVictimMain.QUEUE, Codec.BYTES).open();
+                    RemoteQueue<byte[]> acknowledged = client.queue(rights + DurableVictimMain.ACKNOWLEDGED_QUEUE, Codec.BYTES)
+                            .acknowledged(Duration.ofSeconds(1)).open()) {
+                plain.add(QueueAttacks.ELEMENT);
+                acknowledged.add(QueueAttacks.ELEMENT);
+            }
+            client.counter(rights + DurableVictimMain.COUNTER).open().close();
+        }
         byte[] key = {'k'};
         secret.set(key, Longs.toByteArray(0));
         for (long i = 0;; i = done.incrementAndGet()) {

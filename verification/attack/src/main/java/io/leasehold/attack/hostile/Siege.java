@@ -83,7 +83,7 @@ final class Siege implements AutoCloseable {
     }
 
     private void note(String breach) {
-        if (breaches.size() < BREACHES_MAX) {
+        if (breaches.size() < BREACHES_MAX && !breaches.contains(breach)) {
             breaches.add(breach);
         }
     }

@@ -32,8 +32,8 @@ final class StreamAttacks {
     private static final int NEAR_IDS = 8;
     private static final int UNREAD_CALLS = 20_000;
     private static final int RAFT_METHODS = 6;
-    private static final byte[] OPEN = Bytes.concat(new byte[] {StructureCalls.VERSION, StructureCalls.OPEN},
-            StructureCalls.describe(StructureCalls.MAP, Codec.BYTES, Codec.BYTES));
+    private static final byte[] MAP = StructureCalls.describe(StructureCalls.MAP, Codec.BYTES, Codec.BYTES);
+    private static final byte[] OPEN = RawHandle.opening(MAP);
     private static final byte[] ROOT = {StructureCalls.VERSION, StructureCalls.ROOT};
     private static final List<String> PROVIDERS = List.of(StructureCalls.PROVIDER, AwaitChange.PROVIDER, LeaseAccess.PROVIDER,
             LeaseCopy.PROVIDER, Request.PROVIDER);
@@ -49,40 +49,43 @@ final class StreamAttacks {
     void forgeCalls() throws IOException {
         for (boolean isForEngine : List.of(true, false)) {
             try (Intruder thief = siege.intruder(); RawStream stream = siege.stream(hello(thief.id, isForEngine))) {
-                CalledMap own = CalledMap.open(stream, idOf(thief, DurableVictimMain.WRITABLE));
-                CalledMap readable = CalledMap.open(stream, idOf(thief, DurableVictimMain.READABLE));
-                Preconditions.checkState(own.isChangedBy(true, true, 1, value()), "a lawful write has failed, so the others prove nothing");
-                for (long id = own.id - NEAR_IDS; id <= own.id + NEAR_IDS; id++) {
-                    boolean isOpened = id != own.id && id != readable.id && isDone(stream.call(StructureCalls.PROVIDER, id, false, OPEN));
+                RawHandle own = RawHandle.open(stream, thief, DurableVictimMain.WRITABLE, MAP);
+                RawHandle readable = RawHandle.open(stream, thief, DurableVictimMain.READABLE, MAP);
+                Preconditions.checkState(isChanged(own, true, true, 1), "a lawful write has failed, so the others prove nothing");
+                for (long id = own.id() - NEAR_IDS; id <= own.id() + NEAR_IDS; id++) {
+                    boolean isOpened = id != own.id() && id != readable.id()
+                            && RawHandle.isDone(stream.call(StructureCalls.PROVIDER, id, false, OPEN));
                     siege.tried(Attack.CALLS, isOpened, () -> "a guessed id opened a map without any right");
                 }
                 for (int i = 0; i < TRIES; i++) {
-                    siege.tried(Attack.CALLS, readable.isChangedBy(i % 2 == 0, i % 4 < 2, i + 1, value()), () -> "a reader has written");
-                    byte[] _ = own.call(true, damaged(own.request(ChangeKind.PUT, true, i + 2, value())));
+                    siege.tried(Attack.CALLS, isChanged(readable, i % 2 == 0, i % 4 < 2, i + 1), () -> "a reader has written");
+                    byte[] _ = own.call(true, damaged(request(own, ChangeKind.PUT, true, i + 2, value())));
                     siege.tried(Attack.CALLS, false, () -> "");
                 }
                 forgeUpkeep(own, readable);
+                new QueueAttacks(siege, random, thief, stream).forgeCalls();
             }
         }
     }
 
     /// The calls that read or change more than one entry.
-    private void forgeUpkeep(CalledMap own, CalledMap readable) throws IOException {
+    private void forgeUpkeep(RawHandle own, RawHandle readable) throws IOException {
         byte[] root = readable.call(false, ROOT);
-        Preconditions.checkState(isDone(root), "a reader cannot read the root, so the others prove nothing");
+        Preconditions.checkState(RawHandle.isDone(root), "a reader cannot read the root, so the others prove nothing");
         byte[] creation = Bytes.concat(ROOT, new byte[] {StructureCalls.MAP, 0}, Arrays.copyOfRange(root, 1, 1 + MapRoot.HEADER_BYTES));
-        byte[] upgrade = Bytes.concat(ROOT, new byte[] {StructureCalls.UPGRADE_MAP});
+        List<byte[]> changes = List.of(creation, Bytes.concat(ROOT, new byte[] {StructureCalls.UPGRADE_MAP}),
+                Bytes.concat(ROOT, new byte[] {StructureCalls.MOVE_DIRECTORY}));
         byte[] time = new byte[MapProtocol.TIME_BYTES];
         List<byte[]> operations = List.of(Bytes.concat(new byte[] {MapProtocol.JANITOR, 0}, new byte[Long.BYTES], Longs.toByteArray(-1)),
                 Bytes.concat(new byte[] {MapProtocol.SCAN}, time, Ints.toByteArray(0), Ints.toByteArray(1 << 14)),
                 Bytes.concat(time, new byte[] {MapProtocol.EXPIRE}, Ints.toByteArray(0)),
-                Bytes.concat(new byte[] {MapProtocol.BATCH}, time, new byte[] {0, 1}, CalledMap.operation(ChangeKind.SET, value())));
+                Bytes.concat(new byte[] {MapProtocol.BATCH}, time, new byte[] {0, 1}, operation(ChangeKind.SET, value())));
         for (int i = 0; i < TRIES; i++) {
             byte[] operation = operations.get(i % operations.size());
             for (boolean isUpdate : List.of(true, false)) {
                 byte[] _ = readable.call(true, readable.request(isUpdate, 2L * TRIES + i, operation));
                 byte[] _ = own.call(true, damaged(own.request(isUpdate, 2L * TRIES + i, operation)));
-                byte[] _ = readable.call(isUpdate, i % 2 == 0 ? upgrade : creation);
+                byte[] _ = readable.call(isUpdate, changes.get(i % changes.size()));
             }
             byte[] _ = own.call(true, damaged(creation));
             byte[] now = readable.call(false, ROOT);
@@ -94,7 +97,7 @@ final class StreamAttacks {
 
     void abuseStreams() throws IOException {
         try (Intruder thief = siege.intruder()) {
-            long own = idOf(thief, DurableVictimMain.WRITABLE);
+            long own = thief.expect(ControlMessage.Heap.class, new ControlMessage.OpenHeap(DurableVictimMain.WRITABLE, 0, false)).heap();
             UUID guess = new UUID(thief.id.getMostSignificantBits(), random.nextLong());
             siege.tried(Attack.STREAMS, connects(hello(guess, true)), () -> "connected a stream in the name of session " + guess);
             for (int i = 0; i < TRIES; i++) {
@@ -105,7 +108,7 @@ final class StreamAttacks {
                 }
             }
             try (RawStream deaf = siege.stream(hello(thief.id, random.nextBoolean()))) {
-                byte[] read = CalledMap.open(deaf, own).request(ChangeKind.GET, false, 0, new byte[0]);
+                byte[] read = request(RawHandle.open(deaf, thief, DurableVictimMain.WRITABLE, MAP), ChangeKind.GET, false, 0, new byte[0]);
                 for (int i = 0; i < UNREAD_CALLS && deaf.offer(RawStream.request(i, StructureCalls.PROVIDER, own, false, read)); i++) {
                     siege.tried(Attack.STREAMS, false, () -> "");
                 }
@@ -158,14 +161,6 @@ final class StreamAttacks {
                 Ints.toByteArray(to));
     }
 
-    private static long idOf(Intruder intruder, String name) {
-        return intruder.expect(ControlMessage.Heap.class, new ControlMessage.OpenHeap(name, 0, false)).heap();
-    }
-
-    private static boolean isDone(byte[] response) {
-        return response.length > 0 && response[0] == StructureCalls.DONE;
-    }
-
     private byte[] value() {
         byte[] value = new byte[2 * Long.BYTES];
         random.nextBytes(value);
@@ -173,45 +168,22 @@ final class StreamAttacks {
     }
 
     private byte[] damaged(byte[] bytes) {
-        byte[] copy = Arrays.copyOf(bytes, random.nextInt(4) == 0 ? random.nextInt(1, bytes.length) : bytes.length);
-        copy[random.nextInt(copy.length)] = (byte) random.nextInt();
-        return copy;
+        return RawHandle.damaged(bytes, random);
     }
 
-    /// A handle at the resident engine, of which it uses one key.
-    private record CalledMap(RawStream stream, long id, long handle) {
-        static CalledMap open(RawStream stream, long id) throws IOException {
-            byte[] response = stream.call(StructureCalls.PROVIDER, id, false, OPEN);
-            Preconditions.checkState(isDone(response), "the node refuses a map that the intruder may read");
-            return new CalledMap(stream, id, ByteBuffer.wrap(response).getLong(1));
-        }
+    /// Sends a write of one key, which its frame or its payload may pass off as a query.
+    private boolean isChanged(RawHandle map, boolean isUpdateInFrame, boolean isUpdateInPayload, long sequence) throws IOException {
+        byte[] value = value();
+        byte[] _ = map.call(isUpdateInFrame, request(map, ChangeKind.SET, isUpdateInPayload, sequence, value));
+        return Bytes.indexOf(map.call(false, request(map, ChangeKind.GET, false, 0, new byte[0])), value) >= 0;
+    }
 
-        byte[] call(boolean isUpdate, byte[] request) throws IOException {
-            return stream.call(StructureCalls.PROVIDER, id, isUpdate, request);
-        }
+    private static byte[] request(RawHandle map, ChangeKind kind, boolean isUpdate, long sequence, byte[] value) {
+        return map.request(isUpdate, sequence, Bytes.concat(new byte[MapProtocol.TIME_BYTES], new byte[] {1}, operation(kind, value)));
+    }
 
-        /// Sends a write, which its frame or its payload may pass off as a query.
-        boolean isChangedBy(boolean isUpdateInFrame, boolean isUpdateInPayload, long sequence, byte[] value) throws IOException {
-            byte[] _ = call(isUpdateInFrame, request(ChangeKind.SET, isUpdateInPayload, sequence, value));
-            return Bytes.indexOf(call(false, request(ChangeKind.GET, false, 0, new byte[0])), value) >= 0;
-        }
-
-        byte[] request(ChangeKind kind, boolean isUpdate, long sequence, byte[] value) {
-            return request(isUpdate, sequence, Bytes.concat(new byte[MapProtocol.TIME_BYTES], new byte[] {1}, operation(kind, value)));
-        }
-
-        byte[] request(boolean isUpdate, long sequence, byte[] operations) {
-            ByteBuffer bytes = ByteBuffer.allocate(StructureCalls.headerBytes(isUpdate) + operations.length);
-            bytes.put(StructureCalls.VERSION).put(isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY).putLong(handle);
-            if (isUpdate) {
-                bytes.put((byte) 0).putLong(sequence);
-            }
-            return bytes.put(operations).array();
-        }
-
-        static byte[] operation(ChangeKind kind, byte[] value) {
-            return ByteBuffer.allocate(MapProtocol.OPERATION_BYTES + 1 + value.length).put((byte) MapProtocol.KINDS.indexOf(kind))
-                    .putLong(0).putInt(1).put((byte) 'k').putInt(value.length).put(value).array();
-        }
+    private static byte[] operation(ChangeKind kind, byte[] value) {
+        return ByteBuffer.allocate(MapProtocol.OPERATION_BYTES + 1 + value.length).put((byte) MapProtocol.KINDS.indexOf(kind))
+                .putLong(0).putInt(1).put((byte) 'k').putInt(value.length).put(value).array();
     }
 }

@@ -42,7 +42,8 @@ final class AttackTest {
     @Test
     void aNodeThatRunsForbiddenCallsIsFoundOut() {
         int status = attack("--seconds=0", SEED, "--any-speed", "--without-policy", "--only", "CALLS");
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("a guessed id opened a map", "a reader has written");
+        assertThat(said.toString(StandardCharsets.UTF_8)).contains("a guessed id opened a map", "a reader has written",
+                "a reader has changed a queue or a counter");
         assertThat(status).isEqualTo(1);
     }
 
