@@ -3,6 +3,7 @@ package io.leasehold.rdma;
 import io.leasehold.rdma.text.HostPort;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Where a device listens for connections; what nodes publish and clients connect to.
 ///
@@ -77,6 +78,18 @@ public record EndpointAddress(String provider, String host, int port, long devic
             throw new IllegalArgumentException("it has a provider and no host");
         }
         return new EndpointAddress(defaultProvider, HostPort.requireHost(address.substring(0, portColon)), port, device);
+    }
+
+    // The generated methods would take 20 ms to link, at the start of each client.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof EndpointAddress that && port == that.port && device == that.device && host.equals(that.host)
+                && provider.equals(that.provider);
+    }
+
+    @Override
+    public int hashCode() {
+        return ((provider.hashCode() * 31 + host.hashCode()) * 31 + port) * 31 + Long.hashCode(device);
     }
 
     @Override

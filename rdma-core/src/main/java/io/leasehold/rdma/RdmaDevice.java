@@ -1,8 +1,9 @@
 package io.leasehold.rdma;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.ServiceLoader;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /// An RDMA device: real, or the software fabric.
 ///
@@ -18,14 +19,14 @@ public interface RdmaDevice extends AutoCloseable {
 
     /// As [#open(DeviceOptions)], for a device that secures all its TCP connections.
     static RdmaDevice open(DeviceOptions options, Tls tls) {
-        var providers = ServiceLoader.load(RdmaProvider.class, RdmaDevice.class.getClassLoader()).stream()
-                .map(ServiceLoader.Provider::get).collect(Collectors.toMap(RdmaProvider::name, provider -> provider));
-        RdmaProvider provider = providers.get(options.provider());
-        if (provider == null) {
-            throw new RdmaException(RdmaError.UNSUPPORTED,
-                    "no provider '" + options.provider() + "'; there is " + providers.keySet());
+        List<String> others = new ArrayList<>();
+        for (RdmaProvider provider : ServiceLoader.load(RdmaProvider.class, RdmaDevice.class.getClassLoader())) {
+            if (provider.name().equals(options.provider())) {
+                return provider.open(options, tls);
+            }
+            others.add(provider.name());
         }
-        return provider.open(options, tls);
+        throw new RdmaException(RdmaError.UNSUPPORTED, "no provider '" + options.provider() + "'; there is " + others);
     }
 
     /// What the device is and how much it has.

@@ -1,6 +1,5 @@
 package io.leasehold.rdma.internal.shared;
 
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -23,12 +22,15 @@ public final class Timer {
     private final LongSupplier clock;
     private final long originNanos;
     private final AtomicLong numbers = new AtomicLong();
-    private final NavigableSet<Entry> entries =
-            new ConcurrentSkipListSet<>(Comparator.comparingLong(Entry::dueNanos).thenComparingLong(Entry::number));
+    private final NavigableSet<Entry> entries = new ConcurrentSkipListSet<>();
     private final AtomicBoolean isRunning = new AtomicBoolean();
     private volatile @Nullable Thread thread;
 
-    private record Entry(long dueNanos, long number, Task task) {
+    private record Entry(long dueNanos, long number, Task task) implements Comparable<Entry> {
+        @Override
+        public int compareTo(Entry other) {
+            return dueNanos != other.dueNanos ? Long.compare(dueNanos, other.dueNanos) : Long.compare(number, other.number);
+        }
     }
 
     private final class Task extends FutureTask<Void> {

@@ -1,10 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import org.jspecify.annotations.Nullable;
 
 /// Sleeping on a 32-bit word that two processes share: Linux's `futex` system call, on x86-64 and AArch64.
@@ -20,15 +16,15 @@ final class Futex {
     static final int TIMESPEC_BYTES = 2 * Long.BYTES;
 
     private static final long NUMBER = number();
-    // A constant, for the compiler.
-    private static final @Nullable MethodHandle CALL = NUMBER < 0 ? null : find();
+    /// The C library has no function for this call.
+    private static final @Nullable MemorySegment SYSCALL = NUMBER < 0 ? null : CLibrary.find("syscall").orElse(null);
 
     private Futex() {
     }
 
     /// Whether this system has it.
     static boolean isAvailable() {
-        return CALL != null;
+        return SYSCALL != null;
     }
 
     /// The number of the system call; -1 where this class does not know it.
@@ -41,17 +37,6 @@ final class Futex {
             case "aarch64" -> 98;
             default -> -1;
         };
-    }
-
-    // By libc's syscall(): it has no function for this call. Pointers are passed as numbers, so that no call makes an object.
-    @SuppressWarnings("restricted")
-    private static @Nullable MethodHandle find() {
-        Linker linker = Linker.nativeLinker();
-        MemorySegment syscall = linker.defaultLookup().find("syscall").orElse(null);
-        return syscall == null ? null : linker.downcallHandle(syscall,
-                FunctionDescriptor.of(ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT,
-                        ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT),
-                Linker.Option.firstVariadicArg(1));
     }
 
     /// Sleeps while the word is `expected`, at most for `nanos`.
@@ -69,14 +54,10 @@ final class Futex {
     }
 
     private static void call(long word, int operation, int value, long timespec) {
-        MethodHandle call = CALL;
-        if (call == null) {
+        MemorySegment syscall = SYSCALL;
+        if (syscall == null) {
             throw new IllegalStateException("no futex here: the caller had to ask isAvailable()");
         }
-        try {
-            long _ = (long) call.invokeExact(NUMBER, word, operation, value, timespec, 0L, 0);
-        } catch (Throwable e) {
-            throw new IllegalStateException("futex", e);
-        }
+        long _ = CLibrary.call(syscall, NUMBER, word, operation, value, timespec);
     }
 }

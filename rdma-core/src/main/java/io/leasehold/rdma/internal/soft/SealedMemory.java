@@ -3,13 +3,6 @@ package io.leasehold.rdma.internal.soft;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -31,14 +24,6 @@ final class SealedMemory implements AutoCloseable {
     private static final int O_PATH = 0x200000;
     private static final int O_CLOEXEC = 0x80000;
     private static final int OWNER_ONLY = 0600;
-    private static final int ENOENT = 2;
-
-    private static final FunctionDescriptor OF_NAME =
-            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT);
-    private static final FunctionDescriptor OF_DESCRIPTOR =
-            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
-    private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
-    private static final VarHandle ERRNO = STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
     private final int descriptor;
     private boolean closed;
@@ -127,49 +112,11 @@ final class SealedMemory implements AutoCloseable {
 
     private static int byName(String function, String name, int flags) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result = (int) handle(function, OF_NAME).invokeExact(state, arena.allocateFrom(name), flags);
-            return checked(function, name, result, state);
-        } catch (IOException e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new IllegalStateException(function, e);
+            return CLibrary.checked(function, name, arena.allocateFrom(name).address(), flags, 0);
         }
     }
 
     private static int byDescriptor(String function, int descriptor, int first, int second) throws IOException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result = (int) handle(function, OF_DESCRIPTOR).invokeExact(state, descriptor, first, second);
-            return checked(function, "descriptor " + descriptor, result, state);
-        } catch (IOException e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new IllegalStateException(function, e);
-        }
-    }
-
-    // What libc has as variadic is called so; an argument too many does no harm.
-    @SuppressWarnings("restricted")
-    private static MethodHandle handle(String function, FunctionDescriptor descriptor) throws IOException {
-        Linker linker = Linker.nativeLinker();
-        MemorySegment symbol = linker.defaultLookup().find(function)
-                .orElseThrow(() -> new IOException("the C library has no " + function));
-        Linker.Option errno = Linker.Option.captureCallState("errno");
-        return switch (function) {
-            case "open", "fcntl" -> linker.downcallHandle(symbol, descriptor, errno, Linker.Option.firstVariadicArg(2));
-            default -> linker.downcallHandle(symbol, descriptor, errno);
-        };
-    }
-
-    private static int checked(String function, String what, int result, MemorySegment state) throws IOException {
-        if (result < 0) {
-            int errno = (int) ERRNO.get(state, 0L);
-            if (errno == ENOENT) {
-                throw new NoSuchFileException(what);
-            }
-            throw new IOException(function + " of " + what + " failed with errno " + errno);
-        }
-        return result;
+        return CLibrary.checked(function, "descriptor " + descriptor, descriptor, first, second);
     }
 }
