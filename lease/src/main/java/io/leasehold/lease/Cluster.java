@@ -20,7 +20,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The memory nodes of a cluster, as one client knows them: those it was told, or those that register on a board, which it goes
@@ -70,8 +69,12 @@ public final class Cluster implements AutoCloseable {
 
     /// As [#parse(String)], for sessions with `options`: a plain `host:port` has the provider of their device.
     public static Cluster parse(String nodes, SessionOptions options) {
-        List<EndpointAddress> addresses = Stream.of(nodes.split("[,;\\s]+")).filter(node -> !node.isEmpty())
-                .map(node -> EndpointAddress.parse(node, options.device().provider())).toList();
+        List<EndpointAddress> addresses = new ArrayList<>();
+        for (String node : nodes.split("[,;\\s]+")) {
+            if (!node.isEmpty()) {
+                addresses.add(EndpointAddress.parse(node, options.device().provider()));
+            }
+        }
         if (addresses.isEmpty() || Set.copyOf(addresses).size() < addresses.size()) {
             throw new IllegalArgumentException("'" + nodes + "' must list each node once, as db1:7471,db2:7471");
         }

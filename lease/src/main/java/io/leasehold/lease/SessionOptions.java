@@ -9,7 +9,8 @@ import java.util.function.LongSupplier;
 ///
 /// @param device the device to open; sessions of one process may share one, see [Session#connect]
 /// @param principal who the client is, for the node's policy; up to 255 bytes of UTF-8
-/// @param spareQueuePairs queue pairs kept ready for recovery, 1 to 8; over TCP only once the session is busy or has recovered
+/// @param spareQueuePairs queue pairs kept ready for recovery, 1 to 8; over TCP only once the session is busy or has recovered, and over
+///        shared memory from its first lease on
 /// @param depth operations that may be on the way at once, 1 to 4096
 /// @param scratchBytes registered memory that transfers pass through, at least 64 KiB
 /// @param connectTimeout how long to try to connect

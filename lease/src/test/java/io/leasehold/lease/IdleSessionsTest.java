@@ -115,6 +115,7 @@ final class IdleSessionsTest {
         RdmaDevice device = closing(RdmaDevice.open(DeviceOptions.soft().withLinks(link)));
         Session session = connect(IDLE, device);
         List<RemoteAddress> held = IntStream.range(0, NODES).mapToObj(node -> session.allocate(64, Placement.on(node))).toList();
+        held.forEach(address -> session.acquireRead(address, 64, TERM).close());
         assertThat(sessions()).containsExactly(1, 1, 1);
         // Over TCP only a busy session has spares.
         int pairs = (link == Link.TCP ? 2 : 4) * NODES;

@@ -13,11 +13,10 @@ public record Listing(int node, long version, boolean isActive, String address) 
     public static final int NODES_MAX = 1024;
     /// The lower half of the version of a discarded node. No change that the node itself has accepted is later.
     private static final long DISCARDED = 0xffff_ffffL;
-    private static final Comparator<Listing> AGE = Comparator.comparingLong(Listing::version).thenComparing(Listing::hasLeft)
-            .thenComparing(listing -> !listing.isActive).thenComparing(Listing::address);
 
     public static Listing later(Listing one, Listing other) {
-        return Comparators.max(one, other, AGE);
+        return Comparators.max(one, other, Comparator.comparingLong(Listing::version).thenComparing(Listing::hasLeft)
+                .thenComparing(listing -> !listing.isActive).thenComparing(Listing::address));
     }
 
     public static Listing first(int node, long generation, boolean isActive, String address) {

@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
 import io.leasehold.lease.internal.protocol.ControlMessage.Activate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AddWriter;
+import io.leasehold.lease.internal.protocol.ControlMessage.AdminRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
@@ -46,6 +47,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
+import io.leasehold.lease.internal.protocol.ControlMessage.KeyRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
@@ -53,6 +55,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
+import io.leasehold.lease.internal.protocol.ControlMessage.MemoryRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
 import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
@@ -262,36 +265,57 @@ public final class ControlCodec {
         return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max);
     }
 
+    /// A switch loads the classes of all its cases, so each group of requests has its own, here and for writing.
     private static int opcode(ControlMessage message) {
         return switch (message) {
+            case KeyRequest request -> opcodeOfKeyRequest(request);
+            case MemoryRequest request -> opcodeOfMemoryRequest(request);
+            case AdminRequest request -> opcodeOfAdminRequest(request);
             case ControlMessage.Reply reply -> opcode(reply);
             case Hello _ -> Opcode.HELLO;
             case Activate _ -> Opcode.ACTIVATE;
             case MoreKeys _ -> Opcode.MORE_KEYS;
             case OpenSide _ -> Opcode.OPEN_SIDE;
             case DropSide _ -> Opcode.DROP_SIDE;
-            case Acquire _ -> Opcode.ACQUIRE;
             case Relinquish _ -> Opcode.RELINQUISH;
             case Beat _ -> Opcode.BEAT;
+            case OpenNamed _ -> Opcode.OPEN_NAMED;
+            case OpenHeap _ -> Opcode.OPEN_HEAP;
+            case Goodbye _ -> Opcode.GOODBYE;
+            case Identify _ -> Opcode.IDENTIFY;
+            case PollNotices _ -> Opcode.POLL_NOTICES;
+            case AddWriter _ -> Opcode.ADD_WRITER;
+            case ReadRoster _ -> Opcode.READ_ROSTER;
+            case ReadStanding _ -> Opcode.READ_STANDING;
+            case ReadPeers _ -> Opcode.READ_PEERS;
+            case ClaimName _ -> Opcode.CLAIM_NAME;
+        };
+    }
+
+    private static int opcodeOfKeyRequest(KeyRequest request) {
+        return switch (request) {
+            case Acquire _ -> Opcode.ACQUIRE;
+            case Unprotect _ -> Opcode.UNPROTECT;
+            case AcquireAll _ -> Opcode.ACQUIRE_ALL;
+            case AcquireIn _ -> Opcode.ACQUIRE_IN;
+            case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
+            case Upgrade _ -> Opcode.UPGRADE;
+            case Exchange _ -> Opcode.EXCHANGE;
+            case LeaseLock _ -> Opcode.LEASE_LOCK;
+        };
+    }
+
+    private static int opcodeOfMemoryRequest(MemoryRequest request) {
+        return switch (request) {
             case Allocate _ -> Opcode.ALLOCATE;
             case Free _ -> Opcode.FREE;
-            case OpenNamed _ -> Opcode.OPEN_NAMED;
             case FreeNamed _ -> Opcode.FREE_NAMED;
-            case OpenHeap _ -> Opcode.OPEN_HEAP;
             case AllocateExtent _ -> Opcode.ALLOCATE_EXTENT;
             case Retire _ -> Opcode.RETIRE;
             case DestroyHeap _ -> Opcode.DESTROY_HEAP;
-            case Unprotect _ -> Opcode.UNPROTECT;
-            case Goodbye _ -> Opcode.GOODBYE;
             case RenameNamed _ -> Opcode.RENAME_NAMED;
-            case Report _ -> Opcode.REPORT;
-            case AcquireAll _ -> Opcode.ACQUIRE_ALL;
-            case AcquireIn _ -> Opcode.ACQUIRE_IN;
-            case Identify _ -> Opcode.IDENTIFY;
             case ReplaceNamed _ -> Opcode.REPLACE_NAMED;
             case DestroyHeapById _ -> Opcode.DESTROY_HEAP_BY_ID;
-            case PollNotices _ -> Opcode.POLL_NOTICES;
-            case AddWriter _ -> Opcode.ADD_WRITER;
             case RemoveWriter _ -> Opcode.REMOVE_WRITER;
             case AllocateAs _ -> Opcode.ALLOCATE_AS;
             case RetireAs _ -> Opcode.RETIRE_AS;
@@ -300,24 +324,22 @@ public final class ControlCodec {
             case RecallWriters _ -> Opcode.RECALL_WRITERS;
             case MarkLive _ -> Opcode.MARK_LIVE;
             case EndSweep _ -> Opcode.END_SWEEP;
+            case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
+            case AwaitMemory _ -> Opcode.AWAIT_MEMORY;
+        };
+    }
+
+    private static int opcodeOfAdminRequest(AdminRequest request) {
+        return switch (request) {
+            case Report _ -> Opcode.REPORT;
             case ListNames _ -> Opcode.LIST_NAMES;
             case ListClients _ -> Opcode.LIST_CLIENTS;
             case ReadWallClock _ -> Opcode.READ_WALL_CLOCK;
             case ReadHeapUse _ -> Opcode.READ_HEAP_USE;
-            case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
-            case AllocateLeased _ -> Opcode.ALLOCATE_LEASED;
-            case Upgrade _ -> Opcode.UPGRADE;
-            case Exchange _ -> Opcode.EXCHANGE;
-            case ReadRoster _ -> Opcode.READ_ROSTER;
             case WriteRoster _ -> Opcode.WRITE_ROSTER;
-            case ReadStanding _ -> Opcode.READ_STANDING;
             case Enrol _ -> Opcode.ENROL;
             case Relist _ -> Opcode.RELIST;
-            case ReadPeers _ -> Opcode.READ_PEERS;
             case Introduce _ -> Opcode.INTRODUCE;
-            case ClaimName _ -> Opcode.CLAIM_NAME;
-            case LeaseLock _ -> Opcode.LEASE_LOCK;
-            case AwaitMemory _ -> Opcode.AWAIT_MEMORY;
             case Seal _ -> Opcode.SEAL;
             case Unseal _ -> Opcode.UNSEAL;
             case Forward _ -> Opcode.FORWARD;
@@ -357,41 +379,64 @@ public final class ControlCodec {
 
     private static void writeRequest(ControlMessage.Request request, MessageWriter writer) {
         switch (request) {
+            case KeyRequest grouped -> writeKeyRequest(grouped, writer);
+            case MemoryRequest grouped -> writeMemoryRequest(grouped, writer);
+            case AdminRequest grouped -> writeAdminRequest(grouped, writer);
             case Hello(UUID session, String principal, long epoch) -> writer.u64(session.getMostSignificantBits())
                     .u64(session.getLeastSignificantBits()).text(principal, NAME_BYTES_MAX).u64(epoch);
             case Activate(int index, int generation) -> writer.u32(index).u32(generation);
             case MoreKeys(int generation, int from) -> writer.u32(generation).u32(from);
+            case Relinquish(List<Long> leases) -> writeIds(leases, LEASES_MAX, "leases", writer);
+            case Beat(long clientNanos) -> writer.u64(clientNanos);
+            case OpenNamed(String name, long bytes, boolean create) ->
+                writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
+            case OpenHeap(String name, long bytes, boolean create) ->
+                writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
+            case Goodbye(), ReadStanding() -> { }
+            case Identify(OpenNamed open) -> writeRequest(open, writer);
+            case PollNotices(Beat beat) -> writeRequest(beat, writer);
+            case AddWriter(long heap, long number) -> writer.u64(heap).u64(number);
+            case ReadRoster(int from) -> writer.u32(from);
+            case ReadPeers(int from) -> writer.u32(from);
+            case ClaimName claim -> writer.bool(claim.kind() == Kind.HEAP).text(claim.name(), NAME_BYTES_MAX).bool(claim.isForCluster());
+            case OpenSide(int index, long lease) -> writer.u32(index).u64(lease);
+            case DropSide(int index) -> writer.u32(index);
+        }
+    }
+
+    private static void writeKeyRequest(KeyRequest request, MessageWriter writer) {
+        switch (request) {
             case Acquire acquire -> writeAcquire(acquire, writer);
             case AcquireAll(Acquire first, List<Range> others) -> {
                 writeAcquire(first, writer);
                 writeRanges(others, GRANTS_MAX - 1, writer);
             }
             case Exchange exchange -> writeExchange(exchange, writer);
-            case Relinquish(List<Long> leases) -> writeIds(leases, LEASES_MAX, "leases", writer);
-            case Beat(long clientNanos) -> writer.u64(clientNanos);
+            case Unprotect() -> { }
+            case AcquireIn(long allocation, Acquire first, List<Range> others) ->
+                writeRequest(new AcquireAll(first, others), writer.u64(allocation));
+            case LeaseLock lock -> writeLock(lock, writer);
+            case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
+            case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
+                writer.u64(lease).u32(access).u8(WireCode.of(mode)).u64(term).u64(patience);
+        }
+    }
+
+    private static void writeMemoryRequest(MemoryRequest request, MessageWriter writer) {
+        switch (request) {
             case Allocate(long bytes) -> writer.u64(bytes);
             case Free(long offset) -> writer.u64(offset);
-            case OpenNamed(String name, long bytes, boolean create) ->
-                writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
             case FreeNamed(String name) -> writer.text(name, NAME_BYTES_MAX);
-            case OpenHeap(String name, long bytes, boolean create) ->
-                writer.text(name, NAME_BYTES_MAX).u64(bytes).bool(create);
             case AllocateExtent(long heap, HeapKind kind, long min, long preferred) ->
                 writer.u64(heap).u8(WireCode.of(kind)).u64(min).u64(preferred);
             case Retire(long heap, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap));
             case DestroyHeap(String name) -> writer.text(name, NAME_BYTES_MAX);
-            case Unprotect(), Goodbye(), Report(), ReadStanding(), ReadWallClock() -> { }
             case RenameNamed(String from, String name) -> writer.text(from, NAME_BYTES_MAX).text(name, NAME_BYTES_MAX);
-            case AcquireIn(long allocation, Acquire first, List<Range> others) ->
-                writeRequest(new AcquireAll(first, others), writer.u64(allocation));
-            case Identify(OpenNamed open) -> writeRequest(open, writer);
             case ReplaceNamed(RenameNamed rename, long lease) -> {
                 writeRequest(rename, writer);
                 writer.u64(lease);
             }
             case DestroyHeapById(long heap) -> writer.u64(heap);
-            case PollNotices(Beat beat) -> writeRequest(beat, writer);
-            case AddWriter(long heap, long number) -> writer.u64(heap).u64(number);
             case RemoveWriter(long number, boolean isClean) -> writer.u64(number).bool(isClean);
             case AllocateAs as -> writeRequest(as.allocate(), writer.u64(as.writer()).bool(as.isSpare()));
             case AwaitMemory(AllocateExtent wanted) -> writeRequest(wanted, writer);
@@ -401,15 +446,18 @@ public final class ControlCodec {
             case RecallWriters(long heap, long sweep, boolean isNew) -> writer.u64(heap).u64(sweep).bool(isNew);
             case MarkLive(long heap, long sweep, List<Range> ranges) -> writeRanges(ranges, RANGES_MAX, writer.u64(heap).u64(sweep));
             case EndSweep(long heap, long sweep, SweepEnd end) -> writer.u64(heap).u64(sweep).u8(WireCode.of(end));
-            case ReadRoster(int from) -> writer.u32(from);
+            case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
+        }
+    }
+
+    private static void writeAdminRequest(AdminRequest request, MessageWriter writer) {
+        switch (request) {
+            case Report(), ReadWallClock() -> { }
             case WriteRoster(List<Listing> listings) -> RosterCodec.write(listings, writer);
             case Enrol(long cluster, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(cluster));
             case Relist(long cluster, long expected, Listing next, boolean discards) ->
                 RosterCodec.write(next, writer.u64(cluster).u64(expected)).bool(discards);
-            case ReadPeers(int from) -> writer.u32(from);
             case Introduce(List<Listing> listings) -> RosterCodec.write(listings, writer);
-            case ClaimName claim -> writer.bool(claim.kind() == Kind.HEAP).text(claim.name(), NAME_BYTES_MAX).bool(claim.isForCluster());
-            case LeaseLock lock -> writeLock(lock, writer);
             case Seal(long heap, long seal, boolean isNew) -> writer.u64(heap).u64(seal).bool(isNew);
             case Unseal(long heap, long seal) -> writer.u64(heap).u64(seal);
             case Forward(long heap, long seal, long table, long offset, long expected, long word) ->
@@ -417,12 +465,6 @@ public final class ControlCodec {
             case ListNames(long after) -> writer.u64(after);
             case ListClients(long after) -> writer.u64(after);
             case ReadHeapUse(int skipped) -> writer.u32(skipped);
-            case OpenSide(int index, long lease) -> writer.u32(index).u64(lease);
-            case DropSide(int index) -> writer.u32(index);
-            case AllocatePooled(String hint, long bytes) -> writer.text(hint, NAME_BYTES_MAX).u64(bytes);
-            case AllocateLeased(String hint, Acquire acquire) -> writeAcquire(acquire, writer.text(hint, NAME_BYTES_MAX));
-            case Upgrade(long lease, int access, LeaseMode mode, long term, long patience) ->
-                writer.u64(lease).u32(access).u8(WireCode.of(mode)).u64(term).u64(patience);
         }
     }
 
@@ -606,7 +648,7 @@ public final class ControlCodec {
             case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
             case Opcode.MARK_LIVE -> new MarkLive(in.u64(), in.u64(), readRanges(RANGES_MAX, in));
             case Opcode.END_SWEEP -> new EndSweep(in.u64(), in.u64(), in.oneOf(SweepEnd.values(), WireCode::of));
-            default -> throw new MalformedMessageException("unknown opcode " + opcode);
+            default -> unknown(opcode);
         };
     }
 
@@ -667,8 +709,13 @@ public final class ControlCodec {
             case Opcode.LOCK_LEASED -> new LockLeased(in.u64(), in.u64(), in.bool(), readGranted(in));
             case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
-            default -> throw new MalformedMessageException("unknown opcode " + opcode);
+            default -> unknown(opcode);
         };
+    }
+
+    /// As the last arm of a switch, this gives its result the interface's type. With that of `Record` the verifier would load every arm.
+    private static ControlMessage unknown(int opcode) throws MalformedMessageException {
+        throw new MalformedMessageException("unknown opcode " + opcode);
     }
 
     /// The table above.

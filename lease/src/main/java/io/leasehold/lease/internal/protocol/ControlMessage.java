@@ -24,6 +24,18 @@ public sealed interface ControlMessage {
     sealed interface Request extends ControlMessage {
     }
 
+    /// A request whose response has a key, for which the session needs an active data queue pair.
+    sealed interface KeyRequest extends Request {
+    }
+
+    /// A request that takes memory, gives it back or renames it, or is a step of a sweep.
+    sealed interface MemoryRequest extends Request {
+    }
+
+    /// A request that inspects a node, changes its roster, or is a step of a move.
+    sealed interface AdminRequest extends Request {
+    }
+
     /// What a node may answer.
     sealed interface Reply extends ControlMessage {
     }
@@ -72,7 +84,7 @@ public sealed interface ControlMessage {
     /// Asks for a lease. `access` are bits of [io.leasehold.rdma.AccessFlag]. With `wholeChunk` the range grows to the chunk of the
     /// heap that holds `offset`.
     record Acquire(long offset, long lengthBytes, int access, LeaseMode mode, long unitNanos, int units, long maxLifeNanos,
-            long patienceNanos, boolean wholeChunk) implements Request {
+            long patienceNanos, boolean wholeChunk) implements KeyRequest {
         /// The same with another patience.
         public Acquire withPatience(long nanos) {
             return new Acquire(offset, lengthBytes, access, mode, unitNanos, units, maxLifeNanos, nanos, wholeChunk);
@@ -87,19 +99,19 @@ public sealed interface ControlMessage {
 
     /// Asks for leases on several ranges that are alike in all else: what `first` says, and the same on each of `others`. All are granted,
     /// or none.
-    record AcquireAll(Acquire first, List<Range> others) implements Request {
+    record AcquireAll(Acquire first, List<Range> others) implements KeyRequest {
     }
 
     /// Asks for leases that must all lie in the heap or named memory with the id `allocation`. One run of a node never uses an id twice,
     /// and [Hello] binds the session to that run. Needs [Feature#IDENTITY].
-    record AcquireIn(long allocation, Acquire first, List<Range> others) implements Request {
+    record AcquireIn(long allocation, Acquire first, List<Range> others) implements KeyRequest {
     }
 
     /// Relinquishes leases as [Relinquish] does, and then asks for others as [AcquireAll] does, each with rights and a mode of its own. The
     /// one response says nothing about the first part. Needs [Feature#EXCHANGE].
     ///
     /// @param allocation as of [AcquireIn], or 0
-    record Exchange(List<Long> released, long allocation, Acquire first, List<Wish> others) implements Request {
+    record Exchange(List<Long> released, long allocation, Acquire first, List<Wish> others) implements KeyRequest {
     }
 
     /// A further lease of an [Exchange].
@@ -119,7 +131,7 @@ public sealed interface ControlMessage {
     /// EXCLUSIVE. The response is a [Granted] with the begin, the unit and the longest life of `lease`. Needs [Feature#UPGRADE].
     ///
     /// @param termNanos from the grant to the first deadline
-    record Upgrade(long lease, int access, LeaseMode mode, long termNanos, long patienceNanos) implements Request {
+    record Upgrade(long lease, int access, LeaseMode mode, long termNanos, long patienceNanos) implements KeyRequest {
     }
 
     /// Ends leases. Ids that are unknown or have ended are passed over.
@@ -139,22 +151,22 @@ public sealed interface ControlMessage {
     }
 
     /// Allocates zeroed memory that lives as long as the session.
-    record Allocate(long bytes) implements Request {
+    record Allocate(long bytes) implements MemoryRequest {
     }
 
     /// As [Allocate], for one block of the pool that `hint` names. Needs [Feature#ALLOCATION].
-    record AllocatePooled(String hint, long bytes) implements Request {
+    record AllocatePooled(String hint, long bytes) implements MemoryRequest {
     }
 
     /// Allocates the length of `acquire` and leases all of it, or does neither. The response is a [Granted]. Needs [Feature#ALLOCATION].
     ///
     /// @param hint the pool; empty for the node's general memory
     /// @param acquire its offset is 0
-    record AllocateLeased(String hint, Acquire acquire) implements Request {
+    record AllocateLeased(String hint, Acquire acquire) implements KeyRequest {
     }
 
     /// Frees what [Allocate] allocated at `offset`, after ending the session's leases on it.
-    record Free(long offset) implements Request {
+    record Free(long offset) implements MemoryRequest {
     }
 
     /// Memory that was allocated.
@@ -178,15 +190,15 @@ public sealed interface ControlMessage {
     }
 
     /// Frees named memory, after ending all leases on it.
-    record FreeNamed(String name) implements Request {
+    record FreeNamed(String name) implements MemoryRequest {
     }
 
     /// Has `name` mean the named memory that `from` means now; what it meant before is freed, after ending all leases on it.
-    record RenameNamed(String from, String name) implements Request {
+    record RenameNamed(String from, String name) implements MemoryRequest {
     }
 
     /// As `rename`, provided that the session still holds `lease` on the memory that is replaced. Needs [Feature#IDENTITY].
-    record ReplaceNamed(RenameNamed rename, long lease) implements Request {
+    record ReplaceNamed(RenameNamed rename, long lease) implements MemoryRequest {
     }
 
     /// Opens a heap, and with `create` makes one, whose root has `rootBytes` zeroed bytes.
@@ -198,11 +210,11 @@ public sealed interface ControlMessage {
     }
 
     /// Asks for an extent of a heap.
-    record AllocateExtent(long heap, HeapKind kind, long minBytes, long preferredBytes) implements Request {
+    record AllocateExtent(long heap, HeapKind kind, long minBytes, long preferredBytes) implements MemoryRequest {
     }
 
     /// Gives ranges of a heap back; they go to quarantine. Ranges that are not allocated fail the whole request.
-    record Retire(long heap, List<Range> ranges) implements Request {
+    record Retire(long heap, List<Range> ranges) implements MemoryRequest {
     }
 
     /// A range of a node's memory.
@@ -210,11 +222,11 @@ public sealed interface ControlMessage {
     }
 
     /// Frees a heap and all that is in it, after ending all leases on it.
-    record DestroyHeap(String name) implements Request {
+    record DestroyHeap(String name) implements MemoryRequest {
     }
 
     /// As [DestroyHeap], for the heap with this id and no later one of its name. Needs [Feature#IDENTITY].
-    record DestroyHeapById(long heap) implements Request {
+    record DestroyHeapById(long heap) implements MemoryRequest {
     }
 
     /// As `beat`, and asks for [Notices]. This and the following requests up to [EndSweep] need [Feature#UPKEEP].
@@ -233,27 +245,27 @@ public sealed interface ControlMessage {
     }
 
     /// Ends a registration. Unless the writer `isClean`, the heap needs a sweep.
-    record RemoveWriter(long writer, boolean isClean) implements Request {
+    record RemoveWriter(long writer, boolean isClean) implements MemoryRequest {
     }
 
     /// As `allocate`, provided that `writer` is registered for that heap.
     ///
     /// @param isSpare whether the writer can do without the extent; then the node neither waits for memory nor makes room
-    record AllocateAs(long writer, boolean isSpare, AllocateExtent allocate) implements Request {
+    record AllocateAs(long writer, boolean isSpare, AllocateExtent allocate) implements MemoryRequest {
     }
 
     /// As `retire`, provided that `writer` is registered for that heap.
-    record RetireAs(long writer, Retire retire) implements Request {
+    record RetireAs(long writer, Retire retire) implements MemoryRequest {
     }
 
     /// Asks whether a session uses `heap` as a 0.1.0 client does. The response is a [Count] of such sessions.
-    record CountUnregistered(long heap) implements Request {
+    record CountUnregistered(long heap) implements MemoryRequest {
     }
 
     /// Gives the session the role of the heap's sweeper, and makes all that is allocated now suspect of being garbage.
     ///
     /// @param isUrgent whether an operation has failed for lack of memory
-    record BeginSweep(long heap, boolean isUrgent) implements Request {
+    record BeginSweep(long heap, boolean isUrgent) implements MemoryRequest {
     }
 
     /// Response to [BeginSweep].
@@ -264,7 +276,7 @@ public sealed interface ControlMessage {
     }
 
     /// With `isNew`, recalls the writers that are registered now. The response is a [Count] of the recalled ones that remain.
-    record RecallWriters(long heap, long sweep, boolean isNew) implements Request {
+    record RecallWriters(long heap, long sweep, boolean isNew) implements MemoryRequest {
     }
 
     /// A number that a request has asked for.
@@ -272,11 +284,11 @@ public sealed interface ControlMessage {
     }
 
     /// Clears ranges of suspicion.
-    record MarkLive(long heap, long sweep, List<Range> ranges) implements Request {
+    record MarkLive(long heap, long sweep, List<Range> ranges) implements MemoryRequest {
     }
 
     /// Gives the role up.
-    record EndSweep(long heap, long sweep, SweepEnd end) implements Request {
+    record EndSweep(long heap, long sweep, SweepEnd end) implements MemoryRequest {
     }
 
     /// How a sweep ends.
@@ -292,11 +304,11 @@ public sealed interface ControlMessage {
     /// Asks for the next heaps and named memory that the session may read, at a node with [Feature#LISTING].
     ///
     /// @param after 0 at first, and then what the last response said
-    record ListNames(long after) implements Request {
+    record ListNames(long after) implements AdminRequest {
     }
 
     /// Asks for the clients with higher numbers.
-    record ListClients(long after) implements Request {
+    record ListClients(long after) implements AdminRequest {
     }
 
     /// Response to [ListClients]. A page that is not full is the last.
@@ -306,7 +318,7 @@ public sealed interface ControlMessage {
     /// Asks a node with [Feature#HEAP_USE] what it keeps on its Java heap.
     ///
     /// @param skipped how many of the largest items to leave out
-    record ReadHeapUse(int skipped) implements Request {
+    record ReadHeapUse(int skipped) implements AdminRequest {
     }
 
     /// Response to [ReadHeapUse]. A page that is not full is the last.
@@ -314,7 +326,7 @@ public sealed interface ControlMessage {
     }
 
     /// Asks a node with [Feature#WALL_CLOCK] for the time.
-    record ReadWallClock() implements Request {
+    record ReadWallClock() implements AdminRequest {
     }
 
     /// Response to [ReadWallClock], counted from 1970.
@@ -338,7 +350,7 @@ public sealed interface ControlMessage {
     }
 
     /// Merges listings into the node's roster.
-    record WriteRoster(List<Listing> listings) implements Request {
+    record WriteRoster(List<Listing> listings) implements AdminRequest {
     }
 
     /// Asks a node which cluster it belongs to. This and the next two requests need [Feature#STANDING]. Such a node serves this one and
@@ -370,13 +382,13 @@ public sealed interface ControlMessage {
     }
 
     /// As [WriteRoster], unless the node has another id than `cluster`. A volatile node without an id takes this one.
-    record Enrol(long cluster, List<Listing> listings) implements Request {
+    record Enrol(long cluster, List<Listing> listings) implements AdminRequest {
     }
 
     /// As [Enrol], for the node's own listing, and only if that has the version `expected` and the node has not left.
     ///
     /// @param discards whether a node that leaves drops all that it holds for its cluster
-    record Relist(long cluster, long expected, Listing next, boolean discards) implements Request {
+    record Relist(long cluster, long expected, Listing next, boolean discards) implements AdminRequest {
     }
 
     /// Asks for the provisional roster from the number `from` on, also before a [Hello]. This and the next two requests need
@@ -394,7 +406,7 @@ public sealed interface ControlMessage {
     }
 
     /// Merges listings into the provisional roster.
-    record Introduce(List<Listing> listings) implements Request {
+    record Introduce(List<Listing> listings) implements AdminRequest {
     }
 
     /// Announces that the client will open or create a name, as the cluster's or as the node's own. The first claim wins.
@@ -411,7 +423,7 @@ public sealed interface ControlMessage {
     /// @param word 0 for the node's own lock. Otherwise the name is one of the cluster, and its entry gets this word if there is none.
     ///        The node refuses it as a conflict if that entry leads to no lock.
     /// @param clientMicros the time of the client's wall clock
-    record LeaseLock(String name, long word, long clientMicros, long unitNanos, int units, long maxLifeNanos) implements Request {
+    record LeaseLock(String name, long word, long clientMicros, long unitNanos, int units, long maxLifeNanos) implements KeyRequest {
         /// Opens what the name leads to first: the lock or its entry.
         public OpenNamed open() {
             return word == 0 ? new OpenNamed(name, ReservedNames.LOCK_BYTES, true)
@@ -425,26 +437,26 @@ public sealed interface ControlMessage {
     }
 
     /// Waits as long as the allocation would, and fails as that would, but allocates nothing. The node's engine takes the memory instead.
-    record AwaitMemory(AllocateExtent wanted) implements Request {
+    record AwaitMemory(AllocateExtent wanted) implements MemoryRequest {
     }
 
     /// Makes a heap read-only for all sessions, for a short time.
     ///
     /// @param seal a random number that names this seal
     /// @param isNew false to extend a seal that has held ever since
-    record Seal(long heap, long seal, boolean isNew) implements Request {
+    record Seal(long heap, long seal, boolean isNew) implements AdminRequest {
     }
 
     /// Ends a seal early.
-    record Unseal(long heap, long seal) implements Request {
+    record Unseal(long heap, long seal) implements AdminRequest {
     }
 
     /// Destroys a heap whose seal still holds, and in the same step swaps a word in the root of the heap `table`, unless that is 0.
-    record Forward(long heap, long seal, long table, long offset, long expected, long word) implements Request {
+    record Forward(long heap, long seal, long table, long offset, long expected, long word) implements AdminRequest {
     }
 
     /// Asks for one key to all memory; see `NodeOptions.unprotected()`.
-    record Unprotect() implements Request {
+    record Unprotect() implements KeyRequest {
     }
 
     /// Answer to [Unprotect].
@@ -452,7 +464,7 @@ public sealed interface ControlMessage {
     }
 
     /// Asks what the node has in use, and what it has done.
-    record Report() implements Request {
+    record Report() implements AdminRequest {
     }
 
     /// Answer to [Report].

@@ -73,8 +73,12 @@ public enum Feature {
     /// The features that a node offers by `privateData`.
     public static Set<Feature> decode(byte[] privateData) {
         BitSet bits = BitSet.valueOf(privateData);
-        Set<Feature> offered = EnumSet.allOf(Feature.class);
-        offered.removeIf(feature -> !bits.get(feature.bit));
+        Set<Feature> offered = EnumSet.noneOf(Feature.class);
+        for (Feature feature : values()) {
+            if (bits.get(feature.bit)) {
+                offered.add(feature);
+            }
+        }
         return offered;
     }
 }

@@ -170,11 +170,14 @@ final class ControlCodecProperties {
 
     @Provide
     Arbitrary<ControlMessage> messages() {
-        List<Arbitrary<ControlMessage>> all = Stream.of(ControlMessage.Request.class, ControlMessage.Reply.class)
-                .flatMap(kind -> Arrays.stream(kind.getPermittedSubclasses()))
+        List<Arbitrary<ControlMessage>> all = cases(ControlMessage.class)
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
         assertThat(all).hasSize(82);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
+    }
+
+    private static Stream<Class<?>> cases(Class<?> type) {
+        return type.isSealed() ? Arrays.stream(type.getPermittedSubclasses()).flatMap(ControlCodecProperties::cases) : Stream.of(type);
     }
 
     /// Values of any record, by its components, so that a new message is tested as soon as it exists.

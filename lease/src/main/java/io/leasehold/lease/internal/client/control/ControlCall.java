@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.KeyRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -98,7 +99,7 @@ public final class ControlCall {
 
     /// Whether the node may hold the reply back for long: such requests may not take all places.
     boolean isPatient() {
-        return patienceNanos() > 0;
+        return request instanceof KeyRequest && patienceNanos() > 0;
     }
 
     private long patienceNanos() {
@@ -134,7 +135,7 @@ public final class ControlCall {
 
     /// What to send now: patience that was spent waiting for a place is not asked for again.
     Request toSend() {
-        long patience = isLate ? patienceNanos() : 0;
+        long patience = isLate && isPatient() ? patienceNanos() : 0;
         if (patience <= 0) {
             return request;
         }

@@ -6,6 +6,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.KeyRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
@@ -59,6 +60,9 @@ public final class ControlChannel {
     private @Nullable ControlCall farewell;
     private boolean ready;
     private boolean closed;
+    /// Not `null` while requests for keys are held.
+    private @Nullable Runnable activation;
+    private boolean isActivating;
 
     private final ControlLine.Source source;
     private Supplier<List<Long>> riders = List::of;
@@ -85,6 +89,43 @@ public final class ControlChannel {
     /// Has each request take along the leases that `leaving` gives, and relinquish them first. It runs under the channel's lock.
     public void takeRidersFrom(Supplier<List<Long>> leaving) {
         riders = leaving;
+    }
+
+    /// Holds requests for keys until `activate` has returned. The first of them has it run in the background. If it throws, those that are
+    /// held fail with its exception, unsent, and the next one has it run again.
+    public void activateOnDemand(Runnable activate) {
+        lock.lock();
+        try {
+            activation = activate;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void activate(Runnable activate) {
+        RuntimeException failure = null;
+        try {
+            activate.run();
+        } catch (RuntimeException e) {
+            failure = e;
+        }
+        lock.lock();
+        try {
+            isActivating = false;
+            activation = failure == null ? null : activate;
+            for (ControlCall call : places.takeHeld()) {
+                if (!state.isOpen()) {
+                    call.end(ended(call), callbacks);
+                } else if (failure != null) {
+                    call.end(failure, callbacks);
+                } else {
+                    places.add(call);
+                }
+            }
+            fillIfReady();
+        } finally {
+            unlock();
+        }
     }
 
     /// For a channel that rejoins the session of another one: the node would take a used id for a repeated request.
@@ -273,14 +314,31 @@ public final class ControlChannel {
         }
         addRiders(calls.getFirst());
         for (ControlCall call : calls) {
-            places.add(call);
+            add(call);
         }
+        fillIfReady();
+        for (ControlCall call : calls) {
+            call.isLate = true;
+        }
+    }
+
+    private void add(ControlCall call) {
+        Runnable activate = activation;
+        if (activate == null || !(call.request() instanceof KeyRequest)) {
+            places.add(call);
+            return;
+        }
+        places.hold(call);
+        if (!isActivating) {
+            isActivating = true;
+            callbacks.startOwn(() -> activate(activate));
+        }
+    }
+
+    private void fillIfReady() {
         ControlLine now = line;
         if (now != null && ready) {
             fill(now);
-        }
-        for (ControlCall call : calls) {
-            call.isLate = true;
         }
     }
 

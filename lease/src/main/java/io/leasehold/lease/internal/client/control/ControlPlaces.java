@@ -29,6 +29,8 @@ public final class ControlPlaces {
     private final @Nullable ControlCall[] calls = new ControlCall[COUNT];
     private final Deque<ControlCall> impatient = new ArrayDeque<>();
     private final Deque<ControlCall> patient = new ArrayDeque<>();
+    /// Requests for keys, while the session has never had a data queue pair.
+    private final Deque<ControlCall> held = new ArrayDeque<>();
     private int patientPlaces;
     private long requests;
 
@@ -40,6 +42,18 @@ public final class ControlPlaces {
     /// Adds a call behind those that wait.
     void add(ControlCall call) {
         (call.isPatient() ? patient : impatient).add(call);
+    }
+
+    /// Keeps a call from the places until [#takeHeld()].
+    void hold(ControlCall call) {
+        held.add(call);
+    }
+
+    /// Removes the calls that are held, in their order.
+    List<ControlCall> takeHeld() {
+        List<ControlCall> taken = List.copyOf(held);
+        held.clear();
+        return taken;
     }
 
     /// Puts calls that wait at free places, and gives each to `taken` with its place.
@@ -112,13 +126,14 @@ public final class ControlPlaces {
     ///
     /// @return whether it waited
     boolean withdraw(ControlCall call) {
-        return impatient.remove(call) || patient.remove(call);
+        return impatient.remove(call) || patient.remove(call) || held.remove(call);
     }
 
     /// All calls.
     List<ControlCall> all() {
         List<ControlCall> all = new ArrayList<>(impatient);
         all.addAll(patient);
+        all.addAll(held);
         for (ControlCall call : calls) {
             if (call != null) {
                 all.add(call);
@@ -134,5 +149,6 @@ public final class ControlPlaces {
         }
         impatient.clear();
         patient.clear();
+        held.clear();
     }
 }

@@ -134,13 +134,16 @@ public final class IdleSessionTracker {
 
     /// Counts session memory, before the caller learns of the response.
     void answered(Request request, Reply reply) {
+        if (isKept) {
+            return;
+        }
         int change = switch (request) {
             case Allocate _, AllocatePooled _ when reply instanceof Allocated -> 1;
             case AllocateLeased _ when reply instanceof Granted -> 1;
             case Free _ when reply instanceof Done -> -1;
             default -> 0;
         };
-        if (change != 0 && !isKept) {
+        if (change != 0) {
             synchronized (this) {
                 allocations += change;
             }

@@ -1,12 +1,15 @@
 package io.leasehold.lease.internal.client.data;
 
 import com.google.common.primitives.Booleans;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.QueuePair;
 import io.leasehold.rdma.QueuePairState;
+import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.MountedLock;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.util.ArrayList;
@@ -32,7 +35,11 @@ public final class SparePairs {
     private final @Nullable QueuePair[] spares;
     private final boolean[] connecting;
     private int taken = -1;
+    /// Until a pair has been taken, only one is wanted.
+    private int wanted = 1;
     private boolean closed;
+    /// Why the last attempt to connect has failed, unless it has succeeded.
+    private volatile @Nullable RuntimeException lastFailure;
 
     /// @param count how many data queue pairs the session has, the active one included
     /// @param connectNanos how long one attempt to connect may take
@@ -56,6 +63,7 @@ public final class SparePairs {
     /// Takes a spare. If there is none, it has all that are missing connected, in the background, and waits.
     ///
     /// @throws NodeUnavailableException if there is none by `deadlineNanos`
+    /// @throws AccessDeniedException likewise, if the last attempt has failed to authenticate
     public Taken take(long deadlineNanos) {
         boolean first = true;
         while (state.isOpen()) {
@@ -65,14 +73,22 @@ public final class SparePairs {
             }
             long left = deadlineNanos - SystemClock.NANOS.getAsLong();
             if (!first && left <= 0) {
-                throw NodeUnavailableException.of(
-                        state.node() + ": no spare data queue pair could be connected in time; is the node up?", null);
+                throw notConnected();
             }
             first = false;
             connectMissing();
             awaitChange(left);
         }
         throw state.exception("recovery");
+    }
+
+    private LeaseException notConnected() {
+        RuntimeException cause = lastFailure;
+        if (cause instanceof RdmaException refusal && refusal.isAuthenticationFailure()) {
+            return AccessDeniedException.of(state.node() + ": " + cause.getMessage(), cause);
+        }
+        return NodeUnavailableException.of(state.node() + ": no data queue pair could be connected in time"
+                + (cause == null ? "" : ": " + cause.getMessage()) + "; is the node up?", cause);
     }
 
     private @Nullable Taken poll() {
@@ -83,6 +99,7 @@ public final class SparePairs {
                 if (queuePair != null && queuePair.state() == QueuePairState.RTS) {
                     spares[index] = null;
                     taken = index;
+                    wanted = spares.length;
                     return new Taken(index, queuePair);
                 }
             }
@@ -123,7 +140,7 @@ public final class SparePairs {
     public void connectMissing() {
         lock.lock();
         try {
-            for (int index = 0; index < spares.length && !closed; index++) {
+            for (int index = 0; index < wanted && !closed; index++) {
                 QueuePair broken = spares[index];
                 boolean missing = broken == null || broken.state() == QueuePairState.ERR;
                 if (missing && !connecting[index] && taken != index) {
@@ -147,7 +164,9 @@ public final class SparePairs {
         while (queuePair == null && state.isOpen()) {
             try {
                 queuePair = connector.connectData(index, SystemClock.NANOS.getAsLong() + connectNanos);
+                lastFailure = null;
             } catch (RuntimeException e) {
+                lastFailure = e;
                 LOG.log(System.Logger.Level.DEBUG, state.node() + ": data queue pair " + index + " was not connected", e);
                 pause(backoff);
                 backoff = Math.min(BACKOFF_MAX_NANOS, backoff * 2);

@@ -129,9 +129,14 @@ public final class KnownMembers {
 
     /// Notes which node has responded at an address.
     void met(EndpointAddress address, int node) {
-        if (seeds.isList && seedAddresses().contains(address)) {
+        List<ClusterMember> all = seeds.isList ? named() : List.of();
+        int place = 0;
+        while (place < all.size() && !all.get(place).address().equals(address)) {
+            place++;
+        }
+        if (place < all.size()) {
             said.put(address, node);
-            if (node != seedAddresses().indexOf(address)) {
+            if (node != place) {
                 isOutOfOrder = true;
             }
         }
@@ -161,7 +166,7 @@ public final class KnownMembers {
 
     /// Whether either roster has other nodes than `node`, or has had them.
     boolean hasPeersOf(int node) {
-        return !adopted.isEmpty() || listings.keySet().stream().anyMatch(other -> other != node);
+        return !adopted.isEmpty() || listings.lowerKey(node) != null || listings.higherKey(node) != null;
     }
 
     List<Listing> listings() {

@@ -4,6 +4,7 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.ControlChannel;
+import io.leasehold.lease.internal.client.control.SessionActivity;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.client.data.ChainPath;
@@ -39,6 +40,8 @@ public final class Recovery {
     private static final int BUDGET_SHARE = 2;
     /// Of the same time: how long the completions of a broken pair may take before the pair is closed without them.
     private static final int SILENCE_SHARE = 4;
+    /// Of the same time: what a late start leaves, so that the request which waits for it learns why it has failed.
+    private static final int REPORT_SHARE = 10;
     /// How long what a recovery leaves behind is left alone: to close the broken pair and to connect another takes the processor for longer
     /// than the operations that have waited, and for these there is a pair.
     private static final long RESPITE_NANOS = 1_000_000;
@@ -46,7 +49,7 @@ public final class Recovery {
     private static final int BUSY_DOORBELLS = 64;
     private static final System.Logger LOG = System.getLogger(Recovery.class.getName());
 
-    private final SessionCore session;
+    private final Owner session;
     private final Connector connector;
     private final ControlChannel control;
     private final ChainPath path;
@@ -69,8 +72,20 @@ public final class Recovery {
     private long inspectedDoorbells;
     private boolean keepsSpares;
 
+    /// What a recovery needs of its session.
+    interface Owner {
+        int node();
+
+        SessionActivity activity();
+
+        /// Takes the keys of an activation.
+        void install(int generation, int wordKey, List<LeaseKey> keys);
+
+        void end(SessionState.End why, String detail, @Nullable Throwable cause);
+    }
+
     /// @param pairs how many data queue pairs there are, the active one included
-    Recovery(SessionCore session, Connector connector, ControlChannel control, ChainPath path, SessionState state, int pairs,
+    Recovery(Owner session, Connector connector, ControlChannel control, ChainPath path, SessionState state, int pairs,
             long timeoutNanos) {
         this.session = session;
         this.connector = connector;
@@ -86,6 +101,11 @@ public final class Recovery {
     void start(long deadlineNanos) {
         spares.connectFirst(deadlineNanos);
         activate(deadlineNanos);
+    }
+
+    /// As [#start], for a session that is in use. It goes on trying as a recovery does, but a failure leaves the session open.
+    void startLate() {
+        activateWithin(timeoutNanos - timeoutNanos / REPORT_SHARE);
     }
 
     /// Recovers from the breakdown of a pair that nothing is on the way on any more; does not wait for it.
@@ -114,7 +134,7 @@ public final class Recovery {
                     state.node(), pair.index, pair.generation, replays.size());
             try {
                 if (state.isOpen()) {
-                    replace();
+                    activateWithin(timeoutNanos / BUDGET_SHARE);
                 }
             } catch (RuntimeException e) {
                 session.end(SessionState.End.UNREACHABLE, "no data queue pair could be activated: " + e.getMessage(), e);
@@ -158,8 +178,8 @@ public final class Recovery {
         }
     }
 
-    private void replace() {
-        long deadline = SystemClock.NANOS.getAsLong() + timeoutNanos / BUDGET_SHARE;
+    private void activateWithin(long nanos) {
+        long deadline = SystemClock.NANOS.getAsLong() + nanos;
         boolean active = false;
         while (!active && state.isOpen()) {
             active = tryActivate(deadline);
@@ -189,8 +209,7 @@ public final class Recovery {
             while (keys.size() < first.total()) {
                 keys.addAll(keys(new MoreKeys(generation, keys.size()), deadlineNanos).keys());
             }
-            session.wordRow().bind(generation, first.wordKey());
-            session.leases().install(generation, keys);
+            session.install(generation, first.wordKey(), keys);
         } catch (RuntimeException e) {
             spare.queuePair().close();
             spares.release();
@@ -215,20 +234,20 @@ public final class Recovery {
 
     /// Finds what broke while nobody used it, and what broke and does not tell how its requests ended.
     void inspect() {
-        if (wantsSpares()) {
+        DataPair pair = current;
+        if (pair == null) {
+            return;
+        }
+        if (wantsSpares(pair)) {
             spares.connectMissing();
         }
-        DataPair pair = current;
-        if (pair != null) {
-            path.inspect(pair, timeoutNanos / SILENCE_SHARE);
-        }
+        path.inspect(pair, timeoutNanos / SILENCE_SHARE);
     }
 
     /// Over TCP an idle spare costs the node buffers and pings, so a session has none until it is busy or has had to recover.
-    private boolean wantsSpares() {
+    private boolean wantsSpares(DataPair pair) {
         long doorbells = path.doorbells();
-        DataPair pair = current;
-        keepsSpares |= !connector.isOverTcp() || doorbells - inspectedDoorbells >= BUSY_DOORBELLS || (pair != null && pair.generation > 1);
+        keepsSpares |= !connector.isOverTcp() || doorbells - inspectedDoorbells >= BUSY_DOORBELLS || pair.generation > 1;
         inspectedDoorbells = doorbells;
         return keepsSpares;
     }

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.internal.client.control.SessionActivity;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 

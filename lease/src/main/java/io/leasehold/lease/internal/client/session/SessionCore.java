@@ -1,7 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.AccessDeniedException;
-import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
@@ -21,10 +20,10 @@ import io.leasehold.lease.internal.client.control.Departures;
 import io.leasehold.lease.internal.client.control.HeapNotices;
 import io.leasehold.lease.internal.client.control.HeartbeatPace;
 import io.leasehold.lease.internal.client.control.Informant;
+import io.leasehold.lease.internal.client.control.SessionActivity;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
 import io.leasehold.lease.internal.client.control.SessionTimer;
-import io.leasehold.lease.internal.client.data.BatchPool;
 import io.leasehold.lease.internal.client.data.BatchScratch;
 import io.leasehold.lease.internal.client.data.ChainFailure;
 import io.leasehold.lease.internal.client.data.ChainPath;
@@ -38,6 +37,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
@@ -56,7 +56,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -69,8 +68,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The parts of one session at one node, its signs of life and its end. [SessionLife] decides what follows a failure.
-public final class SessionCore implements Informant {
+public final class SessionCore implements Informant, Recovery.Owner {
     private static final System.Logger LOG = System.getLogger(SessionCore.class.getName());
+    private static final String ACCESS = "one-sided access";
     private static final int CLOCK_EXCHANGES = 8;
     /// The clocks' bound widens by drift × this between two exchanges: 50 µs at the default drift.
     private static final long BEAT_MAX_NANOS = 250_000_000;
@@ -90,28 +90,22 @@ public final class SessionCore implements Informant {
     private final Connector connector;
     private final ControlChannel control;
     private final SessionCalls calls;
-    private final ChainPath path;
-    private final SidePairs sidePairs;
-    private final ChainFailure failure;
-    private final SingleOperations operations;
-    private final BatchPool batches;
     private final LeaseTable leases;
-    private final Renewals renewals = new Renewals(this);
     private final Map<Long, Block> blocks = new ConcurrentHashMap<>();
     private final Departures departures;
     private final HeapNotices notices;
     private final Notice ended = new Notice("leasehold-session-ended");
-    private final Recovery recovery;
     private final SessionActivity activity;
     private final AtomicBoolean closing = new AtomicBoolean();
-    // Threads that are mending or ending it, and may hold queue pairs.
+    // Threads that are activating, mending or ending it, and may hold queue pairs.
     private final AtomicInteger ending = new AtomicInteger();
     private final ReentrantLock freeing = new ReentrantLock();
     private boolean freed;
+    /// Made when it is first needed, under the lock `freeing`, and never after the session's end.
+    private volatile @Nullable DataPlane plane;
 
     // Set while connecting, before anybody else sees the session.
     private Welcome welcome = new Welcome(0, 0, 0, 0, 0, 0, 0, 0, false, LeaseBacking.WINDOW, 0);
-    private @Nullable HeldLease wordRow;
     private long earlierRoundTrips;
     private @Nullable Future<?> ticking;
     private volatile @Nullable Future<?> beating;
@@ -128,17 +122,10 @@ public final class SessionCore implements Informant {
         connector = new Connector(device, ownsDevice, node, id, options, SingleOperations.firstScratchBytes(device, options));
         control = new ControlChannel(connector, state, clock, callbacks);
         calls = new SessionCalls(connector, state, callbacks, this::deadline);
-        path = new ChainPath(connector.dataCompletions(), callbacks, state);
-        failure = new ChainFailure(state);
-        sidePairs = new SidePairs(path, connector, control, state, callbacks, options, SystemClock.NANOS,
-                () -> end(End.UNREACHABLE, "a side queue pair broke, and the node did not confirm its end", null));
-        operations = new SingleOperations(path, sidePairs, state, failure, connector, options, timeoutNanos);
-        batches = new BatchPool(connector, path, state, options.depth());
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);
         control.takeRidersFrom(departures::takeRiders);
         notices = new HeapNotices(control, this::deadline);
-        recovery = new Recovery(this, connector, control, path, state, options.spareQueuePairs() + 1, timeoutNanos);
         control.onEvents(this::mend,
                 () -> end(End.ENDED, "the node does not know it any more: it sent no heartbeat for its term", null),
                 departures::giveBack);
@@ -186,12 +173,55 @@ public final class SessionCore implements Informant {
         // The node counts from now on, and on a busy machine it takes longer than its patience to connect the data queue pairs.
         HeartbeatPace pace = new HeartbeatPace(period, Math.min(timeoutNanos, welcome.sessionTermNanos()) / BEATS_PER_TERM);
         beatLater(pace);
-        wordRow = new HeldLease(this, welcome.wordRowAddress(), (long) welcome.words() * Long.BYTES, Set.of(AccessRight.ATOMIC), 0);
-        recovery.start(deadlineNanos);
+        // A session that can call may never want a lease. The first request for one must have the time that connecting may take.
+        if (connector.hasStreams() && options.requestTimeout().compareTo(options.connectTimeout()) >= 0) {
+            control.activateOnDemand(this::startLate);
+        } else {
+            plane("connect").recovery.start(deadlineNanos);
+        }
         for (int i = 0; i < CLOCK_EXCHANGES; i++) {
             exchangeClocks(deadlineNanos);
         }
         ticking = SessionTimer.every(period, this::tick);
+    }
+
+    private void startLate() {
+        ending.incrementAndGet();
+        try {
+            state.requireOpen("acquire");
+            plane("acquire").recovery.startLate();
+        } finally {
+            ending.decrementAndGet();
+        }
+    }
+
+    private DataPlane plane(String operation) {
+        DataPlane made = plane;
+        if (made != null) {
+            return made;
+        }
+        freeing.lock();
+        try {
+            made = plane;
+            if (made == null) {
+                state.requireOpen(operation);
+                made = new DataPlane(this, connector, callbacks, options, SystemClock.NANOS);
+                plane = made;
+            }
+            return made;
+        } finally {
+            freeing.unlock();
+        }
+    }
+
+    /// The data plane of a session that has ended, which gets none later.
+    private Optional<DataPlane> lastPlane() {
+        freeing.lock();
+        try {
+            return Optional.ofNullable(plane);
+        } finally {
+            freeing.unlock();
+        }
     }
 
     /// What introduces the session on each of its control queue pairs; names the node that made it, once that is known.
@@ -228,7 +258,9 @@ public final class SessionCore implements Informant {
     }
 
     private void beat(HeartbeatPace pace) {
-        if (state.isOpen() && pace.isDue(leases.size() > 0 || notices.hasWriters() || calls.awaitsPing(), path.doorbells())) {
+        DataPlane data = plane;
+        long doorbells = data == null ? 0 : data.path.doorbells();
+        if (state.isOpen() && pace.isDue(leases.size() > 0 || notices.hasWriters() || calls.awaitsPing(), doorbells)) {
             Beat beat = new Beat(clock.localNanos());
             control.send("beat", offersUpkeep() ? new PollNotices(beat) : beat, deadline(), this::learnClock);
         }
@@ -239,11 +271,11 @@ public final class SessionCore implements Informant {
             return;
         }
         control.endOverdue();
-        path.catchUp();
-        batches.endOverdue(SystemClock.NANOS.getAsLong() - timeoutNanos);
+        DataPlane data = plane;
+        if (data != null) {
+            data.tick();
+        }
         callbacks.runApart();
-        recovery.inspect();
-        sidePairs.tick();
         leases.sweep();
     }
 
@@ -261,6 +293,7 @@ public final class SessionCore implements Informant {
     }
 
     /// Ends the session without its owner: everything that waits is told, everything later is refused. Freed by [#close()].
+    @Override
     public void end(End why, String detail, @Nullable Throwable cause) {
         ending.incrementAndGet();
         if (!state.end(why, detail, cause)) {
@@ -272,9 +305,10 @@ public final class SessionCore implements Informant {
             try {
                 calls.close();
                 control.close();
-                recovery.abort();
-                sidePairs.abort();
-                path.close();
+                lastPlane().ifPresent(data -> {
+                    data.abort();
+                    data.path.close();
+                });
                 leases.close(Loss.SESSION_LOST);
             } finally {
                 ending.decrementAndGet();
@@ -292,19 +326,15 @@ public final class SessionCore implements Informant {
         Stream.of(ticking, beating).filter(Objects::nonNull).forEach(timer -> timer.cancel(false));
         calls.close();
         leases.close(Loss.SESSION_CLOSED);
-        path.close();
-        // What is on the way may end by itself; then nothing is in doubt.
-        operations.shutWithin(timeoutNanos / CLOSE_SHARE);
+        Optional<DataPlane> last = lastPlane();
+        last.ifPresent(data -> data.finishWithin(timeoutNanos / CLOSE_SHARE));
         connector.stop();
-        recovery.abort();
-        sidePairs.abort();
+        last.ifPresent(DataPlane::abort);
         if (reachable) {
             control.farewell(new Goodbye(), SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
         }
         control.close();
-        recovery.close();
-        sidePairs.close();
-        path.close();
+        last.ifPresent(DataPlane::close);
         awaitFree(SystemClock.NANOS.getAsLong() + timeoutNanos / CLOSE_SHARE);
         ended.giveNow();
     }
@@ -335,8 +365,8 @@ public final class SessionCore implements Informant {
     private boolean free() {
         freeing.lock();
         try {
-            boolean busy = ending.get() > 0 || recovery.isBusy() || sidePairs.isBusy() || calls.isBusy();
-            if (!freed && operations.shut() && !busy && batches.close()) {
+            DataPlane data = plane;
+            if (!freed && ending.get() == 0 && !calls.isBusy() && (data == null || data.free())) {
                 freed = true;
                 connector.close();
             }
@@ -404,11 +434,11 @@ public final class SessionCore implements Informant {
     }
 
     public BatchScratch takeScratch() {
-        return batches.take();
+        return plane("batch").batches.take();
     }
 
     public void give(BatchScratch batch) {
-        batches.give(batch);
+        plane("batch").batches.give(batch);
     }
 
     public RemoteAddress address(long offset) {
@@ -425,12 +455,19 @@ public final class SessionCore implements Informant {
         return welcome.wordRowAddress() + (long) word * Long.BYTES;
     }
 
+    @Override
     public SessionActivity activity() {
         return activity;
     }
 
     public SessionCounts counts() {
         return activity.counts(leases.size());
+    }
+
+    @Override
+    public void install(int generation, int wordKey, List<LeaseKey> keys) {
+        wordRow().bind(generation, wordKey);
+        leases.install(generation, keys);
     }
 
     /// The deadline of a lease of this session has moved.
@@ -443,6 +480,7 @@ public final class SessionCore implements Informant {
     }
 
     /// The node's number.
+    @Override
     public int node() {
         return welcome.node();
     }
@@ -486,7 +524,8 @@ public final class SessionCore implements Informant {
     }
 
     boolean hasLeasesOrBatches() {
-        return leases.size() > 0 || batches.isInUse();
+        DataPlane data = plane;
+        return leases.size() > 0 || (data != null && data.batches.isInUse());
     }
 
     public HeapNotices notices() {
@@ -507,7 +546,8 @@ public final class SessionCore implements Informant {
     }
 
     public long roundTrips() {
-        return earlierRoundTrips + path.doorbells() + sidePairs.doorbells() + control.exchanges() + calls.started();
+        DataPlane data = plane;
+        return earlierRoundTrips + (data == null ? 0 : data.doorbells()) + control.exchanges() + calls.started();
     }
 
     /// The most leases that the node lets the session hold.
@@ -531,11 +571,7 @@ public final class SessionCore implements Informant {
     }
 
     public HeldLease wordRow() {
-        HeldLease row = wordRow;
-        if (row == null) {
-            throw new IllegalStateException("the session is not connected");
-        }
-        return row;
+        return plane(ACCESS).wordRow;
     }
 
     public int maxTransferBytes() {
@@ -559,19 +595,19 @@ public final class SessionCore implements Informant {
     }
 
     public ChainPath path() {
-        return path;
+        return plane(ACCESS).path;
     }
 
     public SidePairs sidePairs() {
-        return sidePairs;
+        return plane(ACCESS).sidePairs;
     }
 
     public ChainFailure failure() {
-        return failure;
+        return plane(ACCESS).failure;
     }
 
     public SingleOperations operations() {
-        return operations;
+        return plane(ACCESS).operations;
     }
 
     public LeaseTable leases() {
@@ -590,10 +626,10 @@ public final class SessionCore implements Informant {
     }
 
     Renewals renewals() {
-        return renewals;
+        return plane(ACCESS).renewals;
     }
 
     public Recovery recovery() {
-        return recovery;
+        return plane(ACCESS).recovery;
     }
 }

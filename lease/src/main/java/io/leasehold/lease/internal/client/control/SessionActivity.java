@@ -1,4 +1,4 @@
-package io.leasehold.lease.internal.client.session;
+package io.leasehold.lease.internal.client.control;
 
 import io.leasehold.lease.SessionCounts;
 import java.util.concurrent.atomic.LongAdder;
@@ -7,12 +7,12 @@ import java.util.concurrent.atomic.LongAdder;
 public final class SessionActivity {
     public final LongAdder grants = new LongAdder();
     public final LongAdder refusals = new LongAdder();
-    final LongAdder extensions = new LongAdder();
-    final LongAdder recoveries = new LongAdder();
-    final LongAdder replays = new LongAdder();
-    final LongAdder reconnections = new LongAdder();
+    public final LongAdder extensions = new LongAdder();
+    public final LongAdder recoveries = new LongAdder();
+    public final LongAdder replays = new LongAdder();
+    public final LongAdder reconnections = new LongAdder();
 
-    SessionCounts counts(int leases) {
+    public SessionCounts counts(int leases) {
         return new SessionCounts(leases, grants.sum(), refusals.sum(), extensions.sum(), recoveries.sum(), replays.sum(),
                 reconnections.sum());
     }
