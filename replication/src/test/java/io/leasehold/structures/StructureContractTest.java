@@ -127,7 +127,7 @@ final class StructureContractTest {
     }
 
     private static Leasehold client(Backing backing, Pacing pacing) {
-        return new Leasehold(new Opener(() -> SESSIONS.get(backing), pacing, TYPES), () -> { });
+        return new Leasehold(new Opener(() -> SESSIONS.get(backing), pacing, () -> TYPES), () -> { });
     }
 
     static Stream<ContractRow> rows() {
@@ -422,7 +422,7 @@ final class StructureContractTest {
     void aFurtherHandleTakesNoLeasesOfItsOwn(String type) {
         ContractRow row = ContractRow.on(Backing.NODE).filter(one -> one.is(type)).findAny().orElseThrow();
         try (Session session = Session.connect(NODES.getFirst().address(), TCP);
-                Leasehold client = new Leasehold(new Opener(() -> session, time, TYPES), () -> { })) {
+                Leasehold client = new Leasehold(new Opener(() -> session, time, () -> TYPES), () -> { })) {
             Stream.generate(() -> row.open(client, name)).limit(100).toList().forEach(opened -> opened.write().run());
             assertThat(session.counts().grants()).isLessThan(30);
         }

@@ -147,7 +147,7 @@ public final class CacheBuilder<K, V> {
             }
         });
         RemoteCache<K, V> cache = new RemoteCache<>(name, share,
-                new Loads<>(name, share, client.flights, !settings.recreates(), refreshNanos));
+                new Loads<>(name, share, client.flights.get(), !settings.recreates(), refreshNanos));
         // A program may keep only the map.
         client.own(cache.asMap());
         return cache;

@@ -1,6 +1,6 @@
 package io.leasehold.structures;
 
-import com.google.common.base.CharMatcher;
+import com.google.common.base.Suppliers;
 import com.google.common.base.Throwables;
 import com.google.common.collect.MapMaker;
 import io.leasehold.lease.AccessPolicy;
@@ -72,7 +72,7 @@ public final class Leasehold implements AutoCloseable {
     private static final long EMBEDDED_BYTES = 256 << 20;
 
     final Opener opener;
-    final Flights flights = new Flights();
+    final Supplier<Flights> flights = Suppliers.memoize(Flights::new);
     /// Closes what the client owns besides its handles, such as its session and an embedded node.
     private final Runnable closeRest;
     /// Weak keys compare by reference, which a map's own `equals` does not, and let go of handles that the program has dropped.
@@ -88,7 +88,7 @@ public final class Leasehold implements AutoCloseable {
     }
 
     private static Opener openerOf(Supplier<Session> session) {
-        return new Opener(session, SystemSources.PACING, StructureTypes.ALL);
+        return new Opener(session, SystemSources.PACING, () -> StructureTypes.ALL);
     }
 
     /// Connects with the default options; see [Builder#nodes(String)].
@@ -420,7 +420,7 @@ public final class Leasehold implements AutoCloseable {
                 target = builder -> builder.connectTo(Cluster.parse(nodes, builder.options));
                 return this;
             }
-            String node = CharMatcher.anyOf(",;").or(CharMatcher.whitespace()).trimFrom(nodes);
+            String node = nodes.replace(',', ' ').replace(';', ' ').strip();
             target = builder -> builder.start((chosen, secured) -> Session.connect(node, chosen, secured), null, () -> { });
             return this;
         }

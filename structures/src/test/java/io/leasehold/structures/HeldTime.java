@@ -12,7 +12,8 @@ final class HeldTime {
     private final Stopwatch watch = Stopwatch.createUnstarted();
 
     Leasehold clientOn(Session session) {
-        return new Leasehold(new Opener(() -> session, new SystemSources(this::nanos, new Random(0)), StructureTypes.ALL), () -> { });
+        return new Leasehold(new Opener(() -> session, new SystemSources(this::nanos, new Random(0)), () -> StructureTypes.ALL),
+                () -> { });
     }
 
     private synchronized long nanos() {

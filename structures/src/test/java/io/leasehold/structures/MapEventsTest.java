@@ -145,7 +145,7 @@ final class MapEventsTest implements RunSeed.Reported {
         AtomicLong skippedNanos = new AtomicLong();
         Session session = cluster.client(0).session();
         try (Leasehold client = new Leasehold(new Opener(() -> session,
-                new SystemSources(() -> System.nanoTime() + skippedNanos.get(), new Random(0)), StructureTypes.ALL), () -> { })) {
+                new SystemSources(() -> System.nanoTime() + skippedNanos.get(), new Random(0)), () -> StructureTypes.ALL), () -> { })) {
             var reader = map(client).nearCache(NearCache.within(Duration.ofMinutes(10), 1000)).open();
             // Each round takes 0.4 of the staleness, so without events three of them would read all keys again.
             List<Long> roundTrips = new ArrayList<>();

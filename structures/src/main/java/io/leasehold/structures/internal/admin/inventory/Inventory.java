@@ -152,7 +152,7 @@ public final class Inventory {
     }
 
     private Optional<Found> memory(String name) {
-        return look(now -> now.open(name)).flatMap(memory -> opener.types().stream()
+        return look(now -> now.open(name)).flatMap(memory -> opener.types().get().stream()
                 .flatMap(type -> type.recognise(opener.session(), memory, namesAtNodes).stream()).findFirst()
                 .map(description -> new Found(description, 0, 1, memory.lengthBytes(), opener.session().isOfCluster())));
     }

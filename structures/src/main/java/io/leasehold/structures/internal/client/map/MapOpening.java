@@ -27,6 +27,7 @@ import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.Heaps;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.client.type.ShareKey;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
@@ -86,7 +87,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
             return next;
         };
         return heaps.onHeap(wanted, settings.timeout(), use(name), heap -> heaps.opener().shares().of(
-                List.of(isOfCluster ? PartitionTable.localName(heap) : heap, wanted, settings, shared), name, () -> {
+                new ShareKey(name, List.of(isOfCluster ? PartitionTable.localName(heap) : heap, wanted, settings, shared)), name, () -> {
                     UnreplicatedMap<K, V> first = store(heaps, heap, wanted, settings);
                     return settings.recreates() ? new ReopeningMap<>(new Replaceable<>(first, reopen)) : first;
                 }));

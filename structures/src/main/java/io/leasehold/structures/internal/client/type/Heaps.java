@@ -201,7 +201,7 @@ public record Heaps(Opener opener) {
     }
 
     private Optional<HeapType> typeOf(RemoteHeap heap, MemorySegment header) {
-        return opener.types().stream().filter(HeapType.class::isInstance).map(HeapType.class::cast)
+        return opener.types().get().stream().filter(HeapType.class::isInstance).map(HeapType.class::cast)
                 .filter(type -> type.claims(header, heap.rootBytes() - trailerBytes())).findFirst();
     }
 

@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 /// @param joinsCluster whether a session with one member of a cluster leads to that cluster's names too
 /// @param creates whether opening a name that is free makes the structure
 /// @param referrer the opener that has found a name among those of this one's node, and decides anew when the structure is gone
-public record Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types, Share.Table shares, boolean joinsCluster,
-        boolean creates, @Nullable Opener referrer) {
+public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types, Share.Table shares,
+        boolean joinsCluster, boolean creates, @Nullable Opener referrer) {
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
     }
 
-    public Opener(Supplier<Session> connection, Pacing pacing, List<StructureType> types) {
+    public Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types) {
         this(connection, pacing, types, new Share.Table(), false, true, null);
     }
 
@@ -148,7 +148,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, List<Structure
     }
 
     public Description recognise(Spec spec) {
-        return types.stream().flatMap(type -> type.recognise(spec).stream()).findFirst().orElseThrow();
+        return types.get().stream().flatMap(type -> type.recognise(spec).stream()).findFirst().orElseThrow();
     }
 
     /// Destroys the replicated structure `name`, or else the one in the heap of that name.

@@ -5,11 +5,10 @@ import com.google.common.collect.Maps;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /// Says what a map is created with beyond its codecs and shape. A cache, and a map with events, is *managed*: only its node writes it.
 ///
@@ -33,8 +32,10 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
     public static MapTraits read(MemorySegment header) {
         long format = header.get(LittleEndian.LONG, 0);
         // A cache whose root is damaged must still be recognised, so that it can be destroyed.
-        long[] words = LongStream.of(header.asSlice(OFFSET, WORDS * Long.BYTES).toArray(LittleEndian.LONG)).map(word -> Math.max(0, word))
-                .toArray();
+        long[] words = new long[WORDS];
+        for (int i = 0; i < WORDS; i++) {
+            words[i] = Math.max(0, header.get(LittleEndian.LONG, OFFSET + (long) i * Long.BYTES));
+        }
         return (format == MapRoot.PARTITIONED_MAGIC || format == MapRoot.MANAGED_MAGIC) && words[0] != 0
                 ? new MapTraits(true, words[1], words[2], words[3], words[4], header.get(LittleEndian.LONG, REVISION_OFFSET)) : PLAIN;
     }
@@ -46,8 +47,13 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
     /// Passes on the offsets and the words in an order in which a concurrent reader never finds a cache without a bound.
     public void forEachWord(BiConsumer<Integer, Long> write) {
         long[] words = {isManaged ? 1 : 0, maximumSize, maximumBytes, afterWriteNanos, afterAccessNanos};
-        IntStream.range(0, WORDS).boxed().sorted(Comparator.comparing(i -> words[i] == 0))
-                .forEach(i -> write.accept(OFFSET + i * Long.BYTES, words[i]));
+        for (boolean isZero : new boolean[] {false, true}) {
+            for (int i = 0; i < WORDS; i++) {
+                if ((words[i] == 0) == isZero) {
+                    write.accept(OFFSET + i * Long.BYTES, words[i]);
+                }
+            }
+        }
         write.accept(REVISION_OFFSET, revision);
     }
 
@@ -85,6 +91,19 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
     }
 
     /// The calls of a builder that give these traits.
+    // The generated methods would take 15 ms to link, when a client opens its first map.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof MapTraits that && isManaged == that.isManaged && maximumSize == that.maximumSize
+                && maximumBytes == that.maximumBytes && afterWriteNanos == that.afterWriteNanos
+                && afterAccessNanos == that.afterAccessNanos && revision == that.revision;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(isManaged, maximumSize, maximumBytes, afterWriteNanos, afterAccessNanos, revision);
+    }
+
     @Override
     public String toString() {
         return !isCache() ? (isManaged ? "events()" : "no events")

@@ -81,9 +81,14 @@ public final class StructureCalls {
     }
 
     public static byte[] describeByNames(byte kind, List<String> codecs) {
-        List<byte[]> names = codecs.stream().map(name -> name.getBytes(StandardCharsets.UTF_8)).toList();
-        ByteBuffer description = ByteBuffer.allocate(1 + names.stream().mapToInt(StructureCalls::sizeOf).sum()).put(kind);
-        names.forEach(name -> putBytes(description, name));
+        int bytes = 1;
+        for (String name : codecs) {
+            bytes += sizeOf(name.getBytes(StandardCharsets.UTF_8));
+        }
+        ByteBuffer description = ByteBuffer.allocate(bytes).put(kind);
+        for (String name : codecs) {
+            putBytes(description, name.getBytes(StandardCharsets.UTF_8));
+        }
         return description.array();
     }
 
