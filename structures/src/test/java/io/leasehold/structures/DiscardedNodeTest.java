@@ -130,7 +130,7 @@ final class DiscardedNodeTest {
     void aClientThatHasJustLockedThereBeginsNoHoldAfterTheDiscard() {
         found();
         RemoteLock lock = cluster.client(0, 1, 2).lock("l");
-        lock.lock();
+        assertThat(lock.tryLock()).isTrue();
         lock.unlock();
 
         assertThat(discard().lock("l").tryLock()).isTrue();

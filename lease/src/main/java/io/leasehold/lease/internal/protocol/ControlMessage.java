@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.protocol;
 
-import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Kind;
+import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
@@ -427,8 +427,7 @@ public sealed interface ControlMessage {
         /// Opens what the name leads to first: the lock or its entry.
         public OpenNamed open() {
             return word == 0 ? new OpenNamed(name, ReservedNames.LOCK_BYTES, true)
-                    : new OpenNamed(ReservedNames.entryOf(new AccessPolicy.Target(AccessPolicy.Kind.NAMED, name)),
-                            ReservedNames.ENTRY_BYTES, true);
+                    : new OpenNamed(ReservedNames.entryOf(new Target(Kind.NAMED, name)), ReservedNames.ENTRY_BYTES, true);
         }
     }
 

@@ -8,6 +8,8 @@ import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Changes elements wherever they are in the node's memory: it settles claims as `QueueScan` does, and removes as `Removal` does. Not
@@ -44,15 +46,15 @@ final class ResidentChanges {
             throw new Declined("a call cannot have so many claims");
         }
         // A call that is declined must have changed nothing, so it first looks at all slots.
-        ElementPlace[] held = new ElementPlace[count];
+        List<ElementPlace> held = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             ElementPlace place = new ElementPlace(operation.getLong(), operation.getInt(), operation.getLong(), 0, 0);
-            boolean isHeld = exists(place.segment(), place.position())
-                    && memory.word(layout.hold(place.segment(), place.position())) == place.hold();
-            held[i] = isHeld ? place : null;
+            if (exists(place.segment(), place.position()) && memory.word(layout.hold(place.segment(), place.position())) == place.hold()) {
+                held.add(place);
+            }
         }
         for (ElementPlace place : held) {
-            boolean _ = place != null && swap(place.segment(), place.position(), place.hold(), TAKEN);
+            boolean _ = swap(place.segment(), place.position(), place.hold(), TAKEN);
         }
         segments.recycle();
     }
