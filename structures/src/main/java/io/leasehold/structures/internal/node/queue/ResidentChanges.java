@@ -82,7 +82,7 @@ final class ResidentChanges {
 
     /// Takes an element out of the queue, and returns false if a consumer has been quicker.
     ///
-    /// It leaves any race to the client. The marks that it may have set by then only make consumers take one element at a time.
+    /// After a lost race the client calls again. The marks that it may have set by then only make consumers take one element at a time.
     boolean remove(long tag, long segment, int position, long expected) {
         if (claims != null) {
             return change(segment, position, expected, TAKEN);
@@ -105,7 +105,7 @@ final class ResidentChanges {
 
     static void requireWon(boolean hasWon) {
         if (!hasWon) {
-            throw new Declined("another client has changed the element");
+            throw Declined.busy("another client has changed the element");
         }
     }
 }

@@ -189,7 +189,7 @@ final class ResidentLook {
                 return;
             }
         }
-        throw new Declined("other clients keep taking the first element");
+        throw Declined.busy("other clients keep taking the first element");
     }
 
     private @Nullable ElementPlace first() {

@@ -86,7 +86,7 @@ final class ResidentSegments {
 
     static void requireAttempt(int attempts) {
         if (attempts >= ATTEMPTS_MAX) {
-            throw new Declined("other clients keep taking the first element");
+            throw Declined.busy("other clients keep taking the first element");
         }
     }
 
