@@ -68,6 +68,9 @@ public final class QueueService implements Service {
             } else {
                 throw new Declined("a query must not write");
             }
+        } catch (Declined e) {
+            // A pointer of a queue may lead to another node, where only the client can follow it.
+            throw e.reason() == Declined.Reason.DAMAGED ? new Declined(String.valueOf(e.getMessage())) : e;
         } finally {
             block.forget();
         }
