@@ -48,6 +48,7 @@ final class StartUpTest {
 
         assertThat(own).contains("RemoteHashMap")
                 .doesNotContain("DataPlane", "ChainPath", "SparePairs", "Recovery", "Renewals", "VerbsProvider", "QueueType")
+                .doesNotContain("MapDriver", "MapOperation", "Resizer", "LeasedAccess")
                 .as("with lambdas").hasSizeLessThan(600);
         assertThat(own).filteredOn(name -> name.startsWith("ControlMessage$")).hasSizeLessThan(55);
     }

@@ -46,18 +46,23 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     private final MapContext<K, V> context;
     private final CallLink link;
     private final MapCalls<K, V> calls;
-    /// A handle that calls hardly ever needs these two, and then does not even load their classes.
-    private final Supplier<Resizer> resizer;
-    private final Supplier<MapDriver<K, V>> oneSided;
+    /// A handle that calls hardly ever needs it, and then does not even load its classes.
+    private final Supplier<OneSided<K, V>> oneSided;
     private final MapPath<K, V> path;
+
+    private record OneSided<K, V>(Resizer resizer, MapPath<K, V> path) {
+        static <K, V> OneSided<K, V> of(MapContext<K, V> context) {
+            Resizer resizer = new Resizer(context);
+            return new OneSided<>(resizer, new MapDriver<>(context, resizer));
+        }
+    }
 
     private MapEngine(MapContext<K, V> context, CallLink link) {
         this.context = context;
         this.link = link;
         calls = new MapCalls<>(context, link);
-        resizer = Suppliers.memoize(() -> new Resizer(context));
-        oneSided = Suppliers.memoize(() -> new MapDriver<>(context, resizer.get()));
-        path = link.isChosen() ? new CalledMap<>(context, link, calls, oneSided) : oneSided.get();
+        oneSided = Suppliers.memoize(() -> OneSided.of(context));
+        path = link.isChosen() ? new CalledMap<>(context, link, calls, this::oneSided) : oneSided();
     }
 
     public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
@@ -113,11 +118,11 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     }
 
     MapPath<K, V> oneSided() {
-        return oneSided.get();
+        return oneSided.get().path();
     }
 
     public Resizer resizer() {
-        return resizer.get();
+        return oneSided.get().resizer();
     }
 
     public boolean isManaged() {
