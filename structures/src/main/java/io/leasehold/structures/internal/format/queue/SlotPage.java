@@ -17,10 +17,15 @@ public final class SlotPage {
 
     /// @param data what the READ brought
     public SlotPage(long segment, int start, int end, MemorySegment data) {
+        this(segment, start, end, SegmentLayout.words(data, 2 * (end - start)));
+    }
+
+    /// @param words two for each slot, which nobody changes any more
+    public SlotPage(long segment, int start, int end, long[] words) {
         this.segment = segment;
         this.start = start;
         this.end = end;
-        words = SegmentLayout.words(data, 2 * (end - start));
+        this.words = words;
     }
 
     /// The word of the run that begins at `position`, 0 if none does, or if the page does not show it.

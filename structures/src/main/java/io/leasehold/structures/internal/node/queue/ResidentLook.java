@@ -9,7 +9,6 @@ import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
-import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,7 @@ final class ResidentLook {
         int end = Math.min(position + slots, layout.slots());
         long[] words = new long[2 * (end - start)];
         memory.read(layout.run(segment, start), words, 0, words.length);
-        return new SlotPage(segment, start, end, MemorySegment.ofArray(words));
+        return new SlotPage(segment, start, end, words);
     }
 
     /// Goes on behind `page`, and returns false if nothing had been put there.
@@ -91,8 +90,8 @@ final class ResidentLook {
         for (int slots = FIRST_PAGE_SLOTS; slots <= slotsLeft; slots = Math.min(PAGE_SLOTS, layout.slots())) {
             SlotPage page = page(slots);
             BitSet waiting = page.waiting(position, withClaimed);
-            for (int at = waiting.nextSetBit(0); at >= 0; at = waiting.nextSetBit(at + 1)) {
-                if (!visitor.test(page.place(at))) {
+            for (int at = position; at < page.end; at++) {
+                if (waiting.get(at) && !visitor.test(page.place(at))) {
                     position = at;
                     return;
                 }

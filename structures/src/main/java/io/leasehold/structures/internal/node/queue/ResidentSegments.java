@@ -9,7 +9,6 @@ import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Memory;
-import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /// Maintains the list of a queue's segments in the node's memory, by the rules of `Segments`. Not thread-safe.
@@ -218,7 +217,7 @@ final class ResidentSegments {
         long[] slots = new long[2 * layout.slots()];
         memory.read(layout.run(segment, 0), slots, 0, slots.length);
         if (advance(QueueShape.FIRST_AT, segment, successor(segment))) {
-            new SlotPage(segment, 0, layout.slots(), MemorySegment.ofArray(slots)).forEachBlockLeft(run -> retireBlock(segment, run));
+            new SlotPage(segment, 0, layout.slots(), slots).forEachBlockLeft(run -> retireBlock(segment, run));
             memory.retire(SegmentLayout.address(segment), layout.bytes());
         }
         return true;
