@@ -4,7 +4,6 @@ import static io.leasehold.structures.internal.protocol.map.MapProtocol.EXPIRE;
 import static io.leasehold.structures.internal.protocol.map.MapProtocol.TIME_BYTES;
 
 import com.google.common.primitives.Bytes;
-import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.state.MapContext;
@@ -27,15 +26,11 @@ public final class MapCalls<K, V> {
     private static final int CALLS_AHEAD_MAX = 4;
 
     private final MapContext<K, V> context;
-    private final Codec<K> keyCodec;
-    private final Codec<V> valueCodec;
     private final CallLink link;
     private final boolean isComplete;
 
     public MapCalls(MapContext<K, V> context, CallLink link) {
         this.context = context;
-        keyCodec = context.codecs().keys();
-        valueCodec = context.codecs().values();
         this.link = link;
         isComplete = link.isComplete();
     }
