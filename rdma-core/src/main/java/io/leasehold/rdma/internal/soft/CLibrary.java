@@ -52,6 +52,11 @@ final class CLibrary {
         return result >= 0 ? result : repeat(function, name, subject, first, second, third);
     }
 
+    /// Linux frees the descriptor even if this fails, so a second attempt could close that of another thread.
+    static void close(int descriptor) {
+        long _ = call(find("close").orElseThrow(), descriptor, 0, 0, 0, 0);
+    }
+
     /// Repeats a call that has failed, with the signature that also tells why.
     @SuppressWarnings("restricted")
     private static int repeat(MemorySegment function, String name, String subject, long first, long second, long third)

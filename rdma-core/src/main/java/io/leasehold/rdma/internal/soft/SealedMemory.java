@@ -1,7 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -81,7 +80,7 @@ final class SealedMemory implements AutoCloseable {
             }
             return byName("open", target.toString(), O_RDWR | O_CLOEXEC);
         } finally {
-            byDescriptor("close", pinned, 0, 0);
+            CLibrary.close(pinned);
         }
     }
 
@@ -100,11 +99,7 @@ final class SealedMemory implements AutoCloseable {
     public synchronized void close() {
         if (!closed) {
             closed = true;
-            try {
-                byDescriptor("close", descriptor, 0, 0);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            CLibrary.close(descriptor);
         }
     }
 
