@@ -184,8 +184,8 @@ final class Acquisition {
         core.state().requireOpen(OPERATION);
         LeaseRequest request = LeaseRequest.write(core.address(0), LockCells.CELL_BYTES, term).withMaxLife(life).autoExtended();
         Acquire terms = acquire(core, request, false);
-        LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : Catalogue.word(core.node(), nonce), clientMicros, terms.unitNanos(),
-                terms.units(), terms.maxLifeNanos());
+        LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : ReservedNames.entryWord(core.node(), nonce), clientMicros,
+                terms.unitNanos(), terms.units(), terms.maxLifeNanos());
         ControlCall call = ControlCall.within(core.requestTimeoutNanos(), OPERATION, message, null);
         core.control().start(List.of(call));
         Reply reply = core.control().answer(call);

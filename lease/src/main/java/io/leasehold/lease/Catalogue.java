@@ -42,7 +42,6 @@ final class Catalogue {
     /// The longest name, in bytes of UTF-8: the catalogue's own names are longer.
     static final int NAME_BYTES_MAX = ReservedNames.CLUSTER_NAME_BYTES_MAX;
 
-    private static final int LIFE_BITS = 53;
     private static final int NODE_MASK = 1023;
     private static final int ENTRY_BYTES = ReservedNames.ENTRY_BYTES;
     private static final int AGREED_OFFSET = ReservedNames.ENTRY_AGREED_AT;
@@ -91,16 +90,12 @@ final class Catalogue {
     }
 
     static int node(long word) {
-        return (int) (word >>> LIFE_BITS) & NODE_MASK;
+        return (int) (word >>> ReservedNames.ENTRY_LIFE_BITS) & NODE_MASK;
     }
 
     /// A word for a new thing at `node`.
     long word(int node) {
-        return word(node, ids.get().getMostSignificantBits());
-    }
-
-    static long word(int node, long random) {
-        return Long.MIN_VALUE | (long) node << LIFE_BITS | random >>> Long.SIZE - LIFE_BITS;
+        return ReservedNames.entryWord(node, ids.get().getMostSignificantBits());
     }
 
     /// The name of an entry at the registrars.

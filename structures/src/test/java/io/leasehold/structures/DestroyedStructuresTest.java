@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.memory.Memories;
 import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.HashMap;
@@ -96,7 +97,8 @@ final class DestroyedStructuresTest {
                 queue -> queue::peek, queue -> queue::size, queue -> queue::clear, queue -> queue.receive(true)::acknowledge,
                 queue -> queue.receive(true)::release, queue -> queue.receive(true)::renew, queue -> begun(queue.iterator())::remove,
                 queue -> rest(begun(queue.iterator())));
-        List<Integer> elements = IntStream.range(0, 100).boxed().toList();
+        // An iterator must not have all of them from its first page.
+        List<Integer> elements = IntStream.range(0, StructureCalls.BATCH_MAX + 100).boxed().toList();
         try (TestCluster deployment = Clusters.start(nodes, link)) {
             Session stale = deployment.session(WRITER);
             Session owner = deployment.session(WRITER);

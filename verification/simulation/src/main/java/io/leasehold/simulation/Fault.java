@@ -73,9 +73,9 @@ enum Fault {
     // ---- the resident engine
     THE_ENGINE_OVERLOOKS_RIVALS(Scenario.CALLED, "structures.internal.node.map.ResidentMap", "tryInsert", "isUnrivalled",
             SKIPPED_AS_TRUE),
-    THE_ENGINE_CHANGES_FROZEN_ENTRIES(Scenario.CALLED, "structures.internal.node.map.ResidentMap", "tryReplace", "requireThawed",
-            SKIPPED),
-    THE_ENGINE_SPLITS_UNFROZEN(Scenario.CALLED, "structures.internal.node.map.ResidentResizer", "split", "freeze", SKIPPED),
+    THE_ENGINE_CHANGES_FROZEN_ENTRIES(Scenario.CALLED, "structures.internal.node.map.ResidentMap", "tryReplace", "isThawed",
+            SKIPPED_AS_TRUE),
+    THE_ENGINE_SPLITS_UNFROZEN(Scenario.CALLED, "structures.internal.node.map.ResidentResizer", "replace", "freeze", SKIPPED),
 
     // ---- moves
     A_SEAL_EVICTS_NO_WRITER(Scenario.MOVES, "lease.internal.node.SessionTable", "evictWriters", "revoke", SKIPPED),

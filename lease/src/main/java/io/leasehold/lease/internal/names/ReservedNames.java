@@ -16,6 +16,8 @@ public final class ReservedNames {
     /// The length of an entry, and where it repeats a word that counts; see `Catalogue`.
     public static final int ENTRY_BYTES = 64;
     public static final int ENTRY_AGREED_AT = 8;
+    /// So many bits of its word tell one life of a name from another, and those above them name its node.
+    public static final int ENTRY_LIFE_BITS = 53;
     /// The longest name in a cluster, in bytes of UTF-8, since its names at the nodes are longer.
     public static final int CLUSTER_NAME_BYTES_MAX = 220;
     /// Changing the members needs WRITE on it.
@@ -115,5 +117,10 @@ public final class ReservedNames {
     /// The name that a program has given to what a node knows as `target`.
     public static String programsName(Target target) {
         return catalogued(target).map(Target::name).orElseGet(() -> withoutSuffixes(target.name()));
+    }
+
+    /// The word of an entry for a new thing at `node`.
+    public static long entryWord(int node, long random) {
+        return Long.MIN_VALUE | ((long) node << ENTRY_LIFE_BITS) | (random >>> (Long.SIZE - ENTRY_LIFE_BITS));
     }
 }
