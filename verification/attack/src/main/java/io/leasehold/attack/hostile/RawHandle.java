@@ -16,7 +16,14 @@ record RawHandle(RawStream stream, long id, long handle) {
     }
 
     static RawHandle open(RawStream stream, Intruder intruder, String name, byte[] description) throws IOException {
-        long id = intruder.expect(ControlMessage.Heap.class, new ControlMessage.OpenHeap(name, 0, false)).heap();
+        return open(stream, idOf(intruder, name), description);
+    }
+
+    static long idOf(Intruder intruder, String name) {
+        return intruder.expect(ControlMessage.Heap.class, new ControlMessage.OpenHeap(name, 0, false)).heap();
+    }
+
+    static RawHandle open(RawStream stream, long id, byte[] description) throws IOException {
         byte[] response = stream.call(StructureCalls.PROVIDER, id, false, opening(description));
         Preconditions.checkState(isDone(response), "the node refuses a structure that the intruder may read");
         return new RawHandle(stream, id, ByteBuffer.wrap(response).getLong(1));

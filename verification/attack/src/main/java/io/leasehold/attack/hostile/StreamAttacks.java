@@ -7,7 +7,6 @@ import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
-import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.LeaseAccess;
 import io.leasehold.lease.internal.protocol.LeaseCopy;
 import io.leasehold.rdma.RdmaException;
@@ -97,7 +96,7 @@ final class StreamAttacks {
 
     void abuseStreams() throws IOException {
         try (Intruder thief = siege.intruder()) {
-            long own = thief.expect(ControlMessage.Heap.class, new ControlMessage.OpenHeap(DurableVictimMain.WRITABLE, 0, false)).heap();
+            long own = RawHandle.idOf(thief, DurableVictimMain.WRITABLE);
             UUID guess = new UUID(thief.id.getMostSignificantBits(), random.nextLong());
             siege.tried(Attack.STREAMS, connects(hello(guess, true)), () -> "connected a stream in the name of session " + guess);
             for (int i = 0; i < TRIES; i++) {
@@ -108,7 +107,7 @@ final class StreamAttacks {
                 }
             }
             try (RawStream deaf = siege.stream(hello(thief.id, random.nextBoolean()))) {
-                byte[] read = request(RawHandle.open(deaf, thief, DurableVictimMain.WRITABLE, MAP), ChangeKind.GET, false, 0, new byte[0]);
+                byte[] read = request(RawHandle.open(deaf, own, MAP), ChangeKind.GET, false, 0, new byte[0]);
                 for (int i = 0; i < UNREAD_CALLS && deaf.offer(RawStream.request(i, StructureCalls.PROVIDER, own, false, read)); i++) {
                     siege.tried(Attack.STREAMS, false, () -> "");
                 }
