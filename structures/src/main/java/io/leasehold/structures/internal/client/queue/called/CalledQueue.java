@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The path of a handle that calls a complete node. It holds no lease, and `QueueService` is the other end.
 ///
-/// It leaves to another path what the node declines: an element over 16 MiB, a segment at another node, the count of a very long queue, a
-/// race with one-sided clients that it keeps losing, and the report of an outage, a refusal or damage.
+/// It leaves to another path what the node declines: an element over 16 MiB, a segment at another node, the count of a very long queue,
+/// giving way to a one-sided client that asks for its turn, and the report of damage.
 public final class CalledQueue<E> implements QueuePath<E> {
     /// A request takes no further element after so many bytes.
     private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
