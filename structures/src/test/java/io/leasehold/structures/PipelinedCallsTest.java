@@ -3,9 +3,11 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Ints;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -19,6 +21,8 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -217,5 +221,88 @@ final class PipelinedCallsTest {
                 .containsExactlyInAnyOrderElementsOf(IntStream.rangeClosed(0, 40).boxed().toList());
         assertThat(IntStream.range(40, 60).filter(batch::hasChanged)).hasSize(1);
         assertThat(map.size()).isEqualTo(19_999);
+    }
+
+    @Test
+    void theNodePutsTheFirstElementsWhileTheNextAreEncoded() {
+        try (Leasehold other = Leasehold.connect(node.address().toString())) {
+            var seen = other.queue("queue", observed(_ -> { })).open();
+            var queue = client.queue("queue", observed(value -> {
+                if (value == 1500) {
+                    Await.until(LONG, "the first elements are put", () -> !seen.isEmpty());
+                }
+            })).open();
+            List<Integer> elements = IntStream.range(0, 5000).boxed().toList();
+            queue.addAll(elements);
+            assertThat(seen).containsExactlyElementsOf(elements);
+        }
+    }
+
+    @Test
+    void theNodeTakesTheNextElementsWhileTheFirstAreDecoded() {
+        try (Leasehold other = Leasehold.connect(node.address().toString())) {
+            var seen = other.queue("queue", observed(_ -> { })).open();
+            List<Integer> elements = IntStream.range(0, 20_000).boxed().toList();
+            seen.addAll(elements);
+            var queue = client.queue("queue", new ArrayCodec<Integer>("observed", Ints::toByteArray, bytes -> {
+                if (Ints.fromByteArray(bytes) == 0) {
+                    Await.until(LONG, "the next elements are taken", () -> seen.size() == 20_000 - 1500);
+                }
+                return Ints.fromByteArray(bytes);
+            })).open();
+            List<Integer> drained = new ArrayList<>();
+            assertThat(queue.drainTo(drained, 1500)).isEqualTo(1500);
+            assertThat(queue.drainTo(drained)).isEqualTo(18_500);
+            assertThat(drained).isEqualTo(elements);
+        }
+    }
+
+    /// A node that has to wait for memory puts only a part of a call.
+    @Test
+    void addAllEncodesEachElementOnce() {
+        AtomicInteger encodings = new AtomicInteger();
+        var queue = client.queue("queue", new ArrayCodec<Integer>("long", value -> {
+            encodings.incrementAndGet();
+            return Arrays.copyOf(Ints.toByteArray(value), 5000);
+        }, Ints::fromByteArray)).open();
+        List<Integer> elements = IntStream.range(0, 5000).boxed().toList();
+        queue.addAll(elements);
+        assertThat(encodings).hasValue(5000);
+        assertThat(queue).containsExactlyElementsOf(elements);
+    }
+
+    @Test
+    void addAllStopsAtTheCapacity_andAtACodecThatFails() {
+        var queue = client.queue("queue", observed(value -> Preconditions.checkArgument(value >= 0, "not this one"))).capacity(2500).open();
+        List<Integer> elements = IntStream.range(0, 5000).boxed().toList();
+        assertThatIllegalStateException().isThrownBy(() -> queue.addAll(elements)).withMessage("Queue full");
+        assertThat(queue).containsExactlyElementsOf(elements.subList(0, 2500));
+        for (int round = 0; round < StructureCalls.LANES + 1; round++) {
+            queue.clear();
+            assertThatIllegalArgumentException().isThrownBy(() -> queue.addAll(Lists.transform(elements, i -> i == 1100 ? -1 : i)));
+        }
+        assertThat(queue).containsExactlyElementsOf(elements.subList(0, StructureCalls.BATCH_MAX));
+    }
+
+    /// The relay breaks all connections while calls are in flight, and the node remembers what each has done.
+    @Test
+    void batchesTakeEffectOnceThroughBrokenConnections() throws IOException {
+        try (Relay relay = new Relay(node.address().port()); Leasehold far = Leasehold.builder().nodes(relay.address())
+                .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect()) {
+            Codec<Integer> breaking = observed(value -> {
+                if (value % 1100 == 1099) {
+                    relay.cut();
+                    relay.restore();
+                }
+            });
+            List<Integer> elements = IntStream.range(0, 4000).boxed().toList();
+            far.queue("queue", breaking).timeout(LONG).open().addAll(elements);
+            assertThat(client.queue("queue", observed(_ -> { })).open()).containsExactlyElementsOf(elements);
+            MapBatch<Integer, Integer> batch = far.map("map", Codec.INT, breaking).timeout(LONG).open().batch();
+            elements.forEach(key -> batch.putIfAbsent(key, key));
+            batch.load();
+            assertThat(elements).allMatch(batch::hasChanged);
+            assertThat(map(observed(_ -> { }))).isEqualTo(entries(0, 4000, key -> key));
+        }
     }
 }

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// throws, unless the engine is [unable][Declined.Reason#UNABLE] to run it. At an earlier node, whatever fails without effect is left to
 /// the one-sided engine, except on the [required][#required] link of a structure that only the node writes.
 public final class CallLink {
+    /// A request of many operations takes no further one after so many bytes.
+    public static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
+
     private final AccessPath path;
     private final byte[] description;
     private final TimeLimit timeout;
@@ -168,8 +171,10 @@ public final class CallLink {
     }
 
     /// Sends a call to a [complete][#isComplete] node, without waiting for its results.
-    public SentCall sendAhead(ByteBuffer request, boolean isUpdate) {
-        return Objects.requireNonNull(route).sendAhead(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY);
+    ///
+    /// @param waitsForMemory whether its outcome is that of [#callForMemory], or that of [#call]
+    public SentCall sendAhead(ByteBuffer request, boolean isUpdate, boolean waitsForMemory) {
+        return Objects.requireNonNull(route).sendAhead(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY, waitsForMemory);
     }
 
     /// As [#newRequest] for an update that a [complete][#isComplete] node may hold back for so long, until it would have an effect.

@@ -178,21 +178,21 @@ final class CallRoute {
     }
 
     /// See [CallLink#sendAhead].
-    SentCall sendAhead(ByteBuffer request, byte type) {
+    SentCall sendAhead(ByteBuffer request, byte type, boolean waitsForMemory) {
         if (writes(type)) {
             prepareUpdate();
             requireRecentResponse();
         }
         CallLanes.Lane lane = writes(type) ? lanes.tryTakeSpare() : null;
         if (writes(type) && lane == null) {
-            return insists -> insists ? call(request, type, true) : null;
+            return insists -> insists ? call(request, type, waitsForMemory) : null;
         }
         long number = putHeader(request, type);
         Supplier<ByteBuffer> sent = caller.beginEngineCall(StructureCalls.PROVIDER, lane == null ? request : lane.stamp(request),
                 writes(type), CALL_TIMEOUT);
         return insists -> {
             ByteBuffer response = checked(await(sent, request, lane, insists), number);
-            return insists || isDone(response) ? resultsOf(response, request, type, true) : null;
+            return insists || isDone(response) ? resultsOf(response, request, type, waitsForMemory) : null;
         };
     }
 

@@ -63,7 +63,7 @@ public final class CalledScan<K, V> {
         CallTime.read(context.expiry(), results);
         ScanPage next = new ScanPage(results.getInt(), Math.min(ScanPage.BYTES_WANTED_MAX, GROWTH * page.bytesWanted()));
         Ahead sent = next.position() == ScanPage.END || next.bytesWanted() < ScanPage.BYTES_WANTED_MAX ? null
-                : new Ahead(link, link.sendAhead(requestFor(context, next), false), context.memory().clock().getAsLong());
+                : new Ahead(link, link.sendAhead(requestFor(context, next), false, false), context.memory().clock().getAsLong());
         MapCodecs<K, V> codecs = context.codecs();
         ScanPage.readEntries(results, (key, value, lifeNanos) -> {
             if (lifeNanos == 0 || lifeNanos > ageNanos) {

@@ -27,8 +27,6 @@ final class MapCall<K, V> {
     private static final int FIRST_OPERATIONS_MAX = 64;
     /// A node of 0.3.0 or 0.4.0 has one byte for their number.
     private static final int RELEASED_OPERATIONS_MAX = 255;
-    /// A request takes no further operation after so many bytes.
-    private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
     private static final byte[] NOTHING = {};
     private static final ByteBuffer NO_MESSAGE = ByteBuffer.allocate(0);
 
@@ -91,7 +89,7 @@ final class MapCall<K, V> {
 
     /// Sends it to a complete node. [#finish] must follow.
     MapCall<K, V> send() {
-        sent = planned == 0 ? null : link.sendAhead(encode(), isUpdate);
+        sent = planned == 0 ? null : link.sendAhead(encode(), isUpdate, true);
         return this;
     }
 
@@ -131,7 +129,7 @@ final class MapCall<K, V> {
                 context.expiry().note();
             }
         }
-        return ++next < to && planned < plan.length && bytes < FULL_BYTES;
+        return ++next < to && planned < plan.length && bytes < CallLink.FULL_BYTES;
     }
 
     /// Returns what an operation takes of a request; 0 if it is not to be called.

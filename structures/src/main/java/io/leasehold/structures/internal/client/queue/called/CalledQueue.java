@@ -2,9 +2,11 @@ package io.leasehold.structures.internal.client.queue.called;
 
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Bytes;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.handle.SentCall;
 import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.client.queue.path.QueuePath;
 import io.leasehold.structures.internal.client.queue.path.QueueState;
@@ -22,7 +24,6 @@ import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// It leaves to another path what the node declines: an element over 16 MiB, a segment at another node, the count of a very long queue,
 /// giving way to a one-sided client that asks for its turn, and the report of damage.
 public final class CalledQueue<E> implements QueuePath<E> {
-    /// A request takes no further element after so many bytes.
-    private static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
+    /// One `take` makes so many calls at most, so that its caller gets the elements in time.
+    private static final int TAKES_MAX = 8;
     /// The node holds the `take` of a busy consumer for about as long as any may be in flight. It cannot tell that a host has failed, so a
     /// longer wait would hand elements to consumers that are gone.
     private static final long HOLD_NANOS = 500_000;
@@ -93,8 +94,8 @@ public final class CalledQueue<E> implements QueuePath<E> {
     public boolean put(List<E> elements, AtomicInteger published) {
         ByteBuffer results = wasFull ? look(QueueProtocol.FRONT) : null;
         Put outcome = results != null && isFull(results) ? Put.FULL : Put.ADVANCED;
-        while (outcome == Put.ADVANCED && published.get() < elements.size()) {
-            outcome = link.isReady(true, elements.size() - published.get()) ? putNext(elements, published) : Put.DECLINED;
+        if (outcome == Put.ADVANCED && published.get() < elements.size()) {
+            outcome = upload(elements, published);
         }
         if (outcome != Put.DECLINED) {
             return published.get() == elements.size();
@@ -103,31 +104,53 @@ public final class CalledQueue<E> implements QueuePath<E> {
         return rest.get().put(elements, published);
     }
 
-    private Put putNext(List<E> elements, AtomicInteger published) {
-        List<byte[]> encoded = new ArrayList<>();
-        int bytes = 0;
-        for (int i = published.get(); i < elements.size() && encoded.size() < StructureCalls.BATCH_MAX && bytes < FULL_BYTES; i++) {
-            byte[] element = ArrayCodec.view(codec, elements.get(i));
-            if (element.length > QueueProtocol.ELEMENT_BYTES_MAX) {
-                // The one-sided engine checks the lengths of those that it puts together before it puts any.
+    /// It encodes the next part while the node puts one. Only one is in flight, since the next would overtake what the node leaves of it.
+    private Put upload(List<E> elements, AtomicInteger published) {
+        Upload<E> upload = new Upload<>(link, elements, published.get(), this::encode);
+        Upload.Part ahead = null;
+        Put outcome = Put.ADVANCED;
+        while (outcome == Put.ADVANCED && published.get() < elements.size()) {
+            int from = published.get();
+            upload.advanceTo(from);
+            Upload.Part part = !link.isReady(true, elements.size() - from) ? null
+                    : ahead != null && ahead.from() == from ? ahead : upload.partFrom(from);
+            if (part == null) {
                 return Put.DECLINED;
             }
-            if (element.length > FormatUpgrade.RELEASED_VALUE_BYTES_MAX) {
-                state.upgrade().requireFor(memory, element.length,
-                        () -> update(CallLink.newRequest(true, 1).put(QueueProtocol.UPGRADE)) != null);
+            // In a cluster another node may have room.
+            boolean waitsForMemory = !memory.isSpread();
+            if (part.to() == elements.size() || part.request().limit() > ResidentCaller.REQUEST_BYTES_MAX) {
+                outcome = conclude(part, waitsForMemory ? link.callForMemory(part.request()) : link.call(part.request(), true), published);
+                continue;
             }
-            encoded.add(element);
-            bytes += element.length;
+            SentCall sent = link.sendAhead(part.request(), true, waitsForMemory);
+            try {
+                ahead = upload.partFrom(part.to());
+            } finally {
+                outcome = conclude(part, sent.results(true), published);
+            }
         }
-        ByteBuffer request = link.newLongRequest(true, 1 + Short.BYTES + encoded.size() * Integer.BYTES + bytes);
-        request.put(QueueProtocol.PUT_ALL).putShort((short) encoded.size());
-        encoded.forEach(element -> StructureCalls.putBytes(request, element));
-        // In a cluster another node may have room.
-        ByteBuffer results = orBackOff(memory.isSpread() ? link.call(request, true) : link.callForMemory(request));
+        return outcome;
+    }
+
+    private byte @Nullable [] encode(E value) {
+        byte[] element = ArrayCodec.view(codec, value);
+        if (element.length > QueueProtocol.ELEMENT_BYTES_MAX) {
+            return null;
+        }
+        if (element.length > FormatUpgrade.RELEASED_VALUE_BYTES_MAX) {
+            state.upgrade().requireFor(memory, element.length,
+                    () -> update(CallLink.newRequest(true, 1).put(QueueProtocol.UPGRADE)) != null);
+        }
+        return element;
+    }
+
+    private Put conclude(Upload.Part part, @Nullable ByteBuffer response, AtomicInteger published) {
+        ByteBuffer results = orBackOff(response);
         if (results == null) {
             return Put.DECLINED;
         }
-        link.recycle(request);
+        link.recycle(part.request());
         int put = results.getShort();
         published.addAndGet(put);
         return isFull(results.position(results.position() + QueueProtocol.PLACE_BYTES)) ? Put.FULL : put > 0 ? Put.ADVANCED : Put.DECLINED;
@@ -169,19 +192,51 @@ public final class CalledQueue<E> implements QueuePath<E> {
             vacancy = rest.get()::vacancy;
             isLast = rest.get().take(most, waitNanos, harvest);
         } else {
-            isLast = results.get() != QueueProtocol.TAKEN;
-            long segment = results.getLong();
-            int position = results.getInt();
-            boolean claims = state.shape().isAcknowledged();
-            long released = claims ? results.getLong() : 0;
-            vacancy = !isLast ? Map::of : () -> vacancyAt(segment, position, released);
-            while (results.hasRemaining()) {
-                harvest.add(decode(codec, results, claims ? ElementPlace.get(results) : null));
-            }
-            link.recycle(results);
+            isLast = takeOn(results, most, harvest);
         }
         state.noteTake(!harvest.isEmpty());
         return isLast;
+    }
+
+    /// It decodes the results of one call while the node takes the next elements. Claims are not taken ahead, since they lapse.
+    private boolean takeOn(ByteBuffer first, int most, List<Taken<E>> harvest) {
+        ByteBuffer results = first;
+        boolean isLast = false;
+        try {
+            for (int calls = 1; results != null; calls++) {
+                isLast = results.get(results.position()) != QueueProtocol.TAKEN;
+                int left = most - calls * StructureCalls.BATCH_MAX;
+                SentCall next = null;
+                try {
+                    if (!isLast && left > 0 && calls < TAKES_MAX && !state.shape().isAcknowledged()) {
+                        next = link.sendAhead(CallLink.newRequest(true, 1 + Short.BYTES).put(QueueProtocol.TAKE_ALL)
+                                .putShort((short) Math.min(left, StructureCalls.BATCH_MAX)), true, false);
+                    }
+                } finally {
+                    harvest(results, harvest);
+                }
+                results = next == null ? null : next.results(true);
+            }
+        } catch (LeaseException e) {
+            // A repetition of this operation would exceed `most`. The caller's next one meets the failure again.
+            if (e.effect() == LeaseException.Effect.UNKNOWN || harvest.isEmpty()) {
+                throw e;
+            }
+        }
+        return isLast;
+    }
+
+    private void harvest(ByteBuffer results, List<Taken<E>> harvest) {
+        boolean isLast = results.get() != QueueProtocol.TAKEN;
+        long segment = results.getLong();
+        int position = results.getInt();
+        boolean claims = state.shape().isAcknowledged();
+        long released = claims ? results.getLong() : 0;
+        vacancy = !isLast ? Map::of : () -> vacancyAt(segment, position, released);
+        while (results.hasRemaining()) {
+            harvest.add(decode(codec, results, claims ? ElementPlace.get(results) : null));
+        }
+        link.recycle(results);
     }
 
     private Map<Long, Long> vacancyAt(long segment, int position, long released) {
