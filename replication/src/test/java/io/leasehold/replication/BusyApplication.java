@@ -142,6 +142,8 @@ final class BusyApplication {
         Await.until(PATIENCE, "all kinds of callers are at work", () -> calls.stream().allMatch(count -> count.get() > CALLERS));
         occupyAll();
         assertThat(locks.stream().filter(lock -> !lock.isHeldByCurrentThread()).count()).as("lost locks").isZero();
+        // A session that has ended throws the reason.
+        List.of(durable, single).forEach(client -> client.session().allocate(Long.BYTES));
         assertThat(List.of(durable.session().isOpen(), single.session().isOpen())).as("open sessions").containsOnly(true);
         assertThat(ManagementFactory.getThreadMXBean().getPeakThreadCount()).as("threads").isLessThan(HOLDS / 2);
     }

@@ -9,21 +9,30 @@ import static io.leasehold.lease.call.ScriptedProvider.SWAPPING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RawClient;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.protocol.CallCodec;
+import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.rdma.ConnectionHandler;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
+import io.leasehold.rdma.Listener;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.internal.stream.ByteStream;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
+import io.leasehold.rdma.internal.stream.StreamRequest;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.ForwardingDevice;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -170,5 +180,54 @@ final class StreamRulesTest {
         Await.until(LONG, "the node holds the long one", () -> upload.isDone() || fixture.held.size() == Caller.CALLS_MAX);
         assertThat(upload).isNotDone();
         assertThat(fixture.node.limits()).contains(new LimitUsage(Limit.CALL_BYTES, 1 << 20, Caller.BUFFERED_BYTES_MAX));
+    }
+
+    /// The client has given the first stream up by the time that the node's thread goes on with it.
+    @Test
+    void aStreamThatIsAddedLateDoesNotReplaceItsSuccessor() throws Exception {
+        CountDownLatch hasSuccessor = new CountDownLatch(1);
+        CountDownLatch isAdded = new CountDownLatch(1);
+        AtomicInteger accepted = new AtomicInteger();
+        RdmaDevice slow = new ForwardingDevice(RdmaDevice.open(TCP)) {
+            @Override
+            public Listener listen(ConnectionHandler handler) {
+                return super.listen(request -> {
+                    AtomicBoolean isFirst = new AtomicBoolean();
+                    handler.onRequest(Reflection.newProxy(StreamRequest.class, (_, method, arguments) -> {
+                        boolean waits = method.getName().equals("acceptStream") && accepted.getAndIncrement() == 0;
+                        Object result = method.invoke(request, arguments);
+                        if (waits) {
+                            isFirst.set(true);
+                            hasSuccessor.await();
+                        }
+                        return result;
+                    }));
+                    if (isFirst.get()) {
+                        isAdded.countDown();
+                    }
+                });
+            }
+        };
+        try (slow; MemoryNode node = MemoryNode.start(slow, NodeOptions.ofMemory(1 << 20));
+                RawClient raw = RawClient.start(node.address(), Link.TCP, 1); RdmaDevice device = RdmaDevice.open(TCP)) {
+            byte[] hello = new ConnectionHello(ConnectionHello.Role.STREAM, 0, raw.id).encode();
+            ((SoftwareDevice) device).connectStream(node.address(), hello, LONG).close();
+            try (ByteStream second = ((SoftwareDevice) device).connectStream(node.address(), hello, LONG)) {
+                ping(second);
+                hasSuccessor.countDown();
+                isAdded.await();
+                ping(second);
+                ping(second);
+            }
+        }
+    }
+
+    private static void ping(ByteStream stream) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(CallCodec.FRAME_BYTES_MAX);
+        int length = CallCodec.encode(new CallFrame.Ping(0), bytes, 0);
+        assertThat(stream.write(bytes.limit(length).position(0))).isEqualTo(length);
+        for (bytes.clear(); bytes.position() < length; Thread.yield()) {
+            stream.read(bytes);
+        }
     }
 }

@@ -194,8 +194,9 @@ final class ConnectionDesk {
             reject(request, "this link carries no streams");
         } else if (admit(request, hello) != null) {
             try {
+                long serial = serials.incrementAndGet();
                 ByteStream stream = streams.acceptStream();
-                if (decide(() -> add(hello, stream, streams.penalty())) != null) {
+                if (decide(() -> add(hello, stream, serial, streams.penalty())) != null) {
                     NodeCalls.discard(stream);
                 }
             } catch (RdmaException e) {
@@ -282,10 +283,10 @@ final class ConnectionDesk {
         return null;
     }
 
-    private @Nullable String add(ConnectionHello hello, ByteStream stream, Penalty penalty) {
+    private @Nullable String add(ConnectionHello hello, ByteStream stream, long serial, Penalty penalty) {
         NodeSession session = sessions.find(hello.session());
         return closed || session == null || session.ended ? UNKNOWN_SESSION
-                : calls.add(session, stream, penalty, hello.index() == ConnectionHello.FOR_ENGINE);
+                : calls.add(session, stream, serial, penalty, hello.index() == ConnectionHello.FOR_ENGINE);
     }
 
     private void timeOver(ControlConnection connection) {

@@ -17,7 +17,9 @@ import io.leasehold.rdma.internal.stream.Penalty;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -39,6 +41,7 @@ public final class NodeCalls {
     private final Providers providers;
     private final boolean isDurable;
     private final ListMultimap<Slot, ServedConnection> connections = LinkedListMultimap.create();
+    private final Map<Slot, Long> newestStreams = new HashMap<>();
     /// The kernel needs about as much time for a call of the engine as the loop does.
     private final int loopsMax = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     private final List<StreamLoop> engineLoops = new ArrayList<>();
@@ -95,8 +98,13 @@ public final class NodeCalls {
     }
 
     /// As for a queue pair. A provider may block, so a stream has a loop of its own unless it is for the engine alone.
-    public @Nullable String add(NodeSession session, ByteStream stream, Penalty penalty, boolean isForEngine) {
+    ///
+    /// @param serial was drawn before the stream was accepted. The client may have left it for another by the time that it comes here.
+    public @Nullable String add(NodeSession session, ByteStream stream, long serial, Penalty penalty, boolean isForEngine) {
         Slot slot = new Slot(session, isForEngine);
+        if (newestStreams.merge(slot, serial, Math::max) != serial) {
+            return "the session has a later stream";
+        }
         String engine = isForEngine ? authoriser.providerName() : null;
         String refusal = isForEngine && engine == null ? "the node has no resident engine" : vacate(slot);
         if (refusal != null) {
@@ -142,8 +150,10 @@ public final class NodeCalls {
 
     /// Cancels the calls of `session` and closes its connections, without waiting.
     public void end(NodeSession session) {
-        connections.get(new Slot(session, false)).forEach(this::stop);
-        connections.get(new Slot(session, true)).forEach(this::stop);
+        for (Slot slot : List.of(new Slot(session, false), new Slot(session, true))) {
+            connections.get(slot).forEach(this::stop);
+            newestStreams.remove(slot);
+        }
         authoriser.end(session);
     }
 
