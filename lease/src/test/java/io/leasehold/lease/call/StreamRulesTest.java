@@ -226,7 +226,7 @@ final class StreamRulesTest {
         ByteBuffer bytes = ByteBuffer.allocate(CallCodec.FRAME_BYTES_MAX);
         int length = CallCodec.encode(new CallFrame.Ping(0), bytes, 0);
         assertThat(stream.write(bytes.limit(length).position(0))).isEqualTo(length);
-        for (bytes.clear(); bytes.position() < length; Thread.yield()) {
+        for (bytes.clear(); bytes.position() < length; Thread.onSpinWait()) {
             stream.read(bytes);
         }
     }

@@ -18,8 +18,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
+import io.leasehold.rdma.internal.shared.MountedLock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /// Leases that are to be relinquished without anybody waiting: they travel with the session's next request, or on their own
@@ -31,11 +33,13 @@ public final class Departures {
 
     private final ControlChannel control;
     private final LongSupplier deadline;
-    // Guarded by this.
+    /// The control channel takes it under its own lock, which heartbeats need.
+    private final ReentrantLock lock = new MountedLock();
+    // Guarded by the lock.
     private List<Long> leaving = new ArrayList<>();
     private boolean hasTimer;
     private boolean hasRidden;
-    /// Spares a request the monitor while nothing is gathered.
+    /// Spares a request the lock while nothing is gathered.
     private volatile boolean hasLeaving;
 
     public Departures(ControlChannel control, LongSupplier deadline) {
@@ -47,7 +51,8 @@ public final class Departures {
     public void add(long lease) {
         boolean isFull;
         boolean setsTimer;
-        synchronized (this) {
+        lock.lock();
+        try {
             leaving.add(lease);
             if (leaving.size() == 1) {
                 hasLeaving = true;
@@ -55,6 +60,8 @@ public final class Departures {
             isFull = leaving.size() == ControlCodec.RELEASED_MAX;
             setsTimer = !hasTimer;
             hasTimer = true;
+        } finally {
+            lock.unlock();
         }
         if (isFull) {
             flush();
@@ -66,10 +73,13 @@ public final class Departures {
 
     private void timeOver() {
         boolean isAsking;
-        synchronized (this) {
+        lock.lock();
+        try {
             isAsking = hasRidden;
             hasRidden = false;
             hasTimer = isAsking;
+        } finally {
+            lock.unlock();
         }
         flush();
         if (isAsking) {
@@ -82,17 +92,25 @@ public final class Departures {
         if (!hasLeaving) {
             return List.of();
         }
-        synchronized (this) {
+        lock.lock();
+        try {
             hasRidden = true;
             return takeAll();
+        } finally {
+            lock.unlock();
         }
     }
 
-    private synchronized List<Long> takeAll() {
-        List<Long> gathered = leaving;
-        leaving = new ArrayList<>();
-        hasLeaving = false;
-        return gathered;
+    private List<Long> takeAll() {
+        lock.lock();
+        try {
+            List<Long> gathered = leaving;
+            leaving = new ArrayList<>();
+            hasLeaving = false;
+            return gathered;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Gives back what `reply` brought to a request that nobody waits for any more.

@@ -53,20 +53,24 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
+import io.leasehold.rdma.internal.shared.MountedLock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
 /// Decides when a session holds nothing at its node and has been unused for long enough to end as idle. Thread-safe.
 ///
-/// The decision and the end of the session happen under one monitor, which each hold and each request passes first. So an operation either
+/// The decision and the end of the session happen under one lock, which each hold and each request passes first. So an operation either
 /// keeps the session open, or finds it ended before anything was sent.
 public final class IdleSessionTracker {
     /// A session ends at the check that follows this many which found it unused. A pause of the process thus counts as one check.
     public static final int QUIET_CHECKS = 4;
 
     private final SessionState state;
-    /// A session that is kept needs no accounting, which spares those of single nodes the monitor.
+    /// A session that is kept needs no accounting, which spares those of single nodes the lock.
     private volatile boolean isKept = true;
-    // Guarded by this.
+    /// The control channel takes it under its own lock, which heartbeats need.
+    private final ReentrantLock lock = new MountedLock();
+    // Guarded by the lock.
     private long holds;
     private long allocations;
     private int quietChecks;
@@ -81,8 +85,13 @@ public final class IdleSessionTracker {
     }
 
     /// Keeps the session until its owner or the node ends it.
-    public synchronized void keep() {
-        isKept = true;
+    public void keep() {
+        lock.lock();
+        try {
+            isKept = true;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Keeps the session until [#leave()].
@@ -90,9 +99,12 @@ public final class IdleSessionTracker {
     /// @return false if it has ended as idle already
     public boolean enter() {
         if (!isKept) {
-            synchronized (this) {
+            lock.lock();
+            try {
                 holds++;
                 quietChecks = 0;
+            } finally {
+                lock.unlock();
             }
         }
         return !state.isIdle();
@@ -100,8 +112,11 @@ public final class IdleSessionTracker {
 
     public void leave() {
         if (!isKept) {
-            synchronized (this) {
+            lock.lock();
+            try {
                 holds--;
+            } finally {
+                lock.unlock();
             }
         }
     }
@@ -111,9 +126,12 @@ public final class IdleSessionTracker {
         if (isKept || request instanceof Beat || request instanceof PollNotices || Informant.asks(request)) {
             return;
         }
-        synchronized (this) {
+        lock.lock();
+        try {
             quietChecks = 0;
             isKept |= !isAccountedFor(request);
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -144,8 +162,11 @@ public final class IdleSessionTracker {
             default -> 0;
         };
         if (change != 0) {
-            synchronized (this) {
+            lock.lock();
+            try {
                 allocations += change;
+            } finally {
+                lock.unlock();
             }
         }
     }
@@ -154,11 +175,16 @@ public final class IdleSessionTracker {
     ///
     /// @param isBusy whether the session has leases or open batches, which it gets only under a hold
     /// @return whether it has ended now; the caller then closes it
-    public synchronized boolean endIfIdle(BooleanSupplier isBusy) {
-        if (isKept || holds > 0 || allocations > 0 || isBusy.getAsBoolean()) {
-            quietChecks = 0;
-            return false;
+    public boolean endIfIdle(BooleanSupplier isBusy) {
+        lock.lock();
+        try {
+            if (isKept || holds > 0 || allocations > 0 || isBusy.getAsBoolean()) {
+                quietChecks = 0;
+                return false;
+            }
+            return quietChecks++ >= QUIET_CHECKS && state.end(SessionState.End.IDLE, "it was idle", null);
+        } finally {
+            lock.unlock();
         }
-        return quietChecks++ >= QUIET_CHECKS && state.end(SessionState.End.IDLE, "it was idle", null);
     }
 }
