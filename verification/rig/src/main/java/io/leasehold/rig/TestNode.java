@@ -343,7 +343,12 @@ public final class TestNode {
         }
     }
 
-    /// Ends a cut, a pause and a wrong clock.
+    /// Lets its relay carry only so many bytes a second.
+    public void throttle(long rate) {
+        Optional.ofNullable(relay).ifPresent(link -> link.throttle(rate));
+    }
+
+    /// Ends a cut, a pause, a throttle and a wrong clock.
     public synchronized void heal() {
         wallClock = InstantSource.system();
         Optional.ofNullable(relay).ifPresent(Relay::restore);

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /// Forwards a loopback port to another one, like a network that can fail. Thread-safe.
 public final class Relay implements AutoCloseable {
@@ -26,6 +27,10 @@ public final class Relay implements AutoCloseable {
     private boolean isDown;
     private boolean isHeld;
     private int refusedCount;
+    private long heldAfterBytes = Long.MAX_VALUE;
+    /// 0 unless it is throttled.
+    private long bytesPerSecond;
+    private long busyUntilNanos;
 
     /// Starts to forward a free port to `target`.
     public Relay(int target) throws IOException {
@@ -62,10 +67,24 @@ public final class Relay implements AutoCloseable {
         isHeld = true;
     }
 
+    /// Delays what follows the next `bytes` in each direction of each connection, until [#restore()]. That is a link so slow that only
+    /// connections without much data get anywhere.
+    public synchronized void holdAfter(long bytes) {
+        heldAfterBytes = bytes;
+    }
+
+    /// Has all connections share so many bytes a second, until [#restore()].
+    public synchronized void throttle(long rate) {
+        bytesPerSecond = rate;
+        busyUntilNanos = System.nanoTime();
+    }
+
     /// Forwards again, beginning with what was delayed.
     public synchronized void restore() {
         isDown = false;
         isHeld = false;
+        heldAfterBytes = Long.MAX_VALUE;
+        bytesPerSecond = 0;
         notifyAll();
     }
 
@@ -101,8 +120,10 @@ public final class Relay implements AutoCloseable {
         // Closing it delivers what is still in flight.
         try (ScheduledExecutorService wire = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory())) {
             to.setTcpNoDelay(true);
+            long carriedBytes = 0;
             for (int count = from.getInputStream().read(buffer); count >= 0; count = from.getInputStream().read(buffer)) {
-                awaitRelease();
+                carriedBytes = awaitRelease(carriedBytes + count);
+                LockSupport.parkNanos(reserve(count));
                 if (delay.isZero()) {
                     to.getOutputStream().write(buffer, 0, count);
                 } else {
@@ -112,7 +133,7 @@ public final class Relay implements AutoCloseable {
         } catch (IOException _) {
             // One side has gone, and the other learns of it below.
         }
-        awaitRelease();
+        long _ = awaitRelease(0);
         forget(to);
     }
 
@@ -124,14 +145,26 @@ public final class Relay implements AutoCloseable {
         }, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private synchronized void awaitRelease() {
+    /// Returns how long so many bytes wait for the link.
+    private synchronized long reserve(int bytes) {
+        if (bytesPerSecond == 0) {
+            return 0;
+        }
+        long nowNanos = System.nanoTime();
+        busyUntilNanos = nowNanos + Math.max(0, busyUntilNanos - nowNanos) + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond;
+        return busyUntilNanos - nowNanos;
+    }
+
+    /// Returns how many of the bytes count towards [#holdAfter].
+    private synchronized long awaitRelease(long carriedBytes) {
         try {
-            while (isHeld) {
+            while (isHeld || carriedBytes > heldAfterBytes) {
                 wait();
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+        return heldAfterBytes == Long.MAX_VALUE ? 0 : carriedBytes;
     }
 
     private synchronized void forget(Socket socket) {

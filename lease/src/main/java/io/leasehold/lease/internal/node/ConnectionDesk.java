@@ -286,7 +286,7 @@ final class ConnectionDesk {
     private @Nullable String add(ConnectionHello hello, ByteStream stream, long serial, Penalty penalty) {
         NodeSession session = sessions.find(hello.session());
         return closed || session == null || session.ended ? UNKNOWN_SESSION
-                : calls.add(session, stream, serial, penalty, hello.index() == ConnectionHello.FOR_ENGINE);
+                : calls.add(session, stream, serial, penalty, hello.index());
     }
 
     private void timeOver(ControlConnection connection) {

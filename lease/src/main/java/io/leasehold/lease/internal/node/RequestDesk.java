@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.node.fabric.WordSwap;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.grant.NodeSession;
@@ -30,6 +31,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extend;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extended;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
@@ -70,12 +73,15 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
+import io.leasehold.lease.internal.protocol.ControlMessage.WordChange;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import io.leasehold.lease.internal.protocol.LeaseMessage;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.lang.System.Logger.Level;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -148,7 +154,7 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _, ReadStanding _, ReadPeers _, ListClients _, ReadWallClock _, ReadHeapUse _ ->
+            case MoreKeys _, ReadRoster _, ReadStanding _, ReadPeers _, ListClients _, ReadWallClock _, ReadHeapUse _, Extend _ ->
                 connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
@@ -260,6 +266,7 @@ final class RequestDesk {
             return switch (request) {
                 case MoreKeys more -> sessions.moreKeys(session, more);
                 case OpenSide open -> sessions.openSide(session, open);
+                case Extend extend -> extend(session, extend);
                 case DropSide drop -> sessions.dropSide(session, drop);
                 case Allocate allocate -> memory.sessionAllocations().allocate(session, "", allocate.bytes());
                 case AllocatePooled(String hint, long bytes) -> memory.sessionAllocations().allocate(session, hint, bytes);
@@ -306,6 +313,22 @@ final class RequestDesk {
         } catch (RefusedException e) {
             return e.reply();
         }
+    }
+
+    /// The session may change any word of its row by a verb, so this gives it no further power.
+    private static Reply extend(NodeSession session, Extend request) throws RefusedException {
+        List<WordSwap> swaps = new ArrayList<>();
+        for (WordChange change : request.changes()) {
+            if (change.word() < 0 || change.word() >= session.row.memory().byteSize() / Long.BYTES) {
+                throw MemoryDesk.bad("the session has no lease word " + change.word());
+            }
+            WordSwap swap = new WordSwap();
+            swap.select(session.row, change.word());
+            swap.aim(change.expected(), change.desired());
+            swaps.add(swap);
+        }
+        session.partition.device.swapper().swap(swaps);
+        return new Extended(swaps.stream().map(WordSwap::observed).toList());
     }
 
     private Reply unprotect(NodeSession session) throws RefusedException {

@@ -34,6 +34,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extend;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extended;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
@@ -97,6 +99,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
+import io.leasehold.lease.internal.protocol.ControlMessage.WordChange;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -145,7 +148,7 @@ import java.util.UUID;
 /// | 24 | PollNotices | 152 | PeerPage |
 /// | 25 | AddWriter | 153 | NameOwner |
 /// | 26 | RemoveWriter | 154 | LockLeased |
-/// | 27 | AllocateAs | | |
+/// | 27 | AllocateAs | 155 | Extended |
 /// | 28 | RetireAs | | |
 /// | 29 | CountUnregistered | | |
 /// | 30 | BeginSweep | | |
@@ -175,6 +178,7 @@ import java.util.UUID;
 /// | 54 | ClaimName | | |
 /// | 55 | LeaseLock | | |
 /// | 56 | AwaitMemory | | |
+/// | 57 | Extend | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -195,6 +199,8 @@ public final class ControlCodec {
     public static final int LEASES_MAX = 500;
     /// Most leases that one [Exchange] relinquishes.
     public static final int RELEASED_MAX = 64;
+    /// Most words in one [Extend].
+    public static final int WORDS_MAX = 200;
     /// Most ranges in one [Retire].
     public static final int RANGES_MAX = 250;
     /// Most writers, and most heaps, in one [Notices].
@@ -277,6 +283,7 @@ public final class ControlCodec {
             case MoreKeys _ -> Opcode.MORE_KEYS;
             case OpenSide _ -> Opcode.OPEN_SIDE;
             case DropSide _ -> Opcode.DROP_SIDE;
+            case Extend _ -> Opcode.EXTEND;
             case Relinquish _ -> Opcode.RELINQUISH;
             case Beat _ -> Opcode.BEAT;
             case OpenNamed _ -> Opcode.OPEN_NAMED;
@@ -374,6 +381,7 @@ public final class ControlCodec {
             case NameOwner _ -> Opcode.NAME_OWNER;
             case LockLeased _ -> Opcode.LOCK_LEASED;
             case SideKey _ -> Opcode.SIDE_KEY;
+            case Extended _ -> Opcode.EXTENDED;
         };
     }
 
@@ -401,6 +409,10 @@ public final class ControlCodec {
             case ClaimName claim -> writer.bool(claim.kind() == Kind.HEAP).text(claim.name(), NAME_BYTES_MAX).bool(claim.isForCluster());
             case OpenSide(int index, long lease) -> writer.u32(index).u64(lease);
             case DropSide(int index) -> writer.u32(index);
+            case Extend(List<WordChange> changes) -> {
+                writer.count(changes.size(), WORDS_MAX, "words");
+                changes.forEach(change -> writer.u32(change.word()).u64(change.expected()).u64(change.desired()));
+            }
         }
     }
 
@@ -521,6 +533,7 @@ public final class ControlCodec {
                 keys.forEach(key -> writer.u64(key.lease()).u32(key.key()));
             }
             case Granted granted -> writeGranted(granted, writer);
+            case Extended(List<Long> previous) -> writeIds(previous, WORDS_MAX, "words", writer);
             case GrantedAll(Granted first, List<OtherGrant> others) -> {
                 writeGranted(first, writer);
                 writer.count(others.size(), GRANTS_MAX - 1, "leases");
@@ -638,6 +651,7 @@ public final class ControlCodec {
             case Opcode.READ_HEAP_USE -> new ReadHeapUse(in.u32());
             case Opcode.OPEN_SIDE -> new OpenSide(in.u32(), in.u64());
             case Opcode.DROP_SIDE -> new DropSide(in.u32());
+            case Opcode.EXTEND -> new Extend(in.list(WORDS_MAX, "words", word -> new WordChange(word.u32(), word.u64(), word.u64())));
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));
             case Opcode.UPGRADE -> new Upgrade(in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of), in.u64(), in.u64());
@@ -703,6 +717,7 @@ public final class ControlCodec {
             case Opcode.STANDING -> RosterCodec.readStanding(in);
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
             case Opcode.SIDE_KEY -> new SideKey(in.u32());
+            case Opcode.EXTENDED -> new Extended(readIds(WORDS_MAX, "words", in));
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
             case Opcode.PEER_PAGE -> new PeerPage(in.bool(), in.u32(), in.bool(), in.bool(), RosterCodec.read(in));
             case Opcode.NAME_OWNER -> new NameOwner(in.bool());
@@ -776,6 +791,7 @@ public final class ControlCodec {
         static final int CLAIM_NAME = 54;
         static final int LEASE_LOCK = 55;
         static final int AWAIT_MEMORY = 56;
+        static final int EXTEND = 57;
 
         static final int FIRST_REPLY = 128;
         static final int WELCOME = 129;
@@ -804,6 +820,7 @@ public final class ControlCodec {
         static final int PEER_PAGE = 152;
         static final int NAME_OWNER = 153;
         static final int LOCK_LEASED = 154;
+        static final int EXTENDED = 155;
 
         private Opcode() {
         }

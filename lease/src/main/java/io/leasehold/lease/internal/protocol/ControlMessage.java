@@ -73,6 +73,19 @@ public sealed interface ControlMessage {
     record DropSide(int index) implements Request {
     }
 
+    /// Has the node swap words of the session's row, as the session does by a verb to extend a lease. It may be repeated, and needs
+    /// [Feature#RENEWALS].
+    record Extend(List<WordChange> changes) implements Request {
+    }
+
+    /// A compare-and-swap of the word with this number.
+    record WordChange(int word, long expected, long desired) {
+    }
+
+    /// Response to [Extend]: what each word held before.
+    record Extended(List<Long> previous) implements Reply {
+    }
+
     /// The key that a live lease has now.
     record LeaseKey(long lease, int key) {
     }

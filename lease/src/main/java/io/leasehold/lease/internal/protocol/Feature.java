@@ -48,7 +48,9 @@ public enum Feature {
     /// The resident engine takes long entries, long batches, scans, queries without a handle, and calls that wait, also for memory.
     COMPLETE_CALLS(19),
     /// The node takes a free lock for a client.
-    LOCKS(20);
+    LOCKS(20),
+    /// The node extends leases on request, and accepts a stream for renewals.
+    RENEWALS(21);
 
     private final int bit;
 

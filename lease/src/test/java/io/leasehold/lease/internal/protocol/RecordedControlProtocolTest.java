@@ -364,4 +364,14 @@ final class RecordedControlProtocolTest {
                 "044c3800290000000807060504030201" + one + "01" + two + one);
         assertThat(Feature.decode(new byte[] {0, 0, 16})).containsExactly(Feature.LOCKS);
     }
+
+    @Test
+    void theMessagesOfExtensions() throws MalformedMessageException {
+        String one = "0100000000000000";
+        String two = "0200000000000000";
+        assertRecorded(new ControlMessage.Extend(List.of(new ControlMessage.WordChange(3, 1, 2))),
+                "044c3900260000000807060504030201" + "0100" + "03000000" + one + two);
+        assertRecorded(new ControlMessage.Extended(List.of(1L, 2L)), "044c9b00220000000807060504030201" + "0200" + one + two);
+        assertThat(Feature.decode(new byte[] {0, 0, 32})).containsExactly(Feature.RENEWALS);
+    }
 }

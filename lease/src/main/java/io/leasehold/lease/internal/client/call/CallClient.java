@@ -111,6 +111,11 @@ final class CallClient {
         holds.decrementAndGet();
     }
 
+    /// Whether a client that is not quick has no call.
+    boolean isIdle() {
+        return open.get() == 0;
+    }
+
     boolean awaitsPing() {
         return hasPinged && open.get() > 0;
     }

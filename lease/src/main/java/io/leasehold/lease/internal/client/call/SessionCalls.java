@@ -7,9 +7,11 @@ import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.CallCodec;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
+import io.leasehold.lease.internal.resident.Renewing;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.SpareArray;
@@ -26,12 +28,14 @@ import org.jspecify.annotations.Nullable;
 /// Leads the calls of a session to its node. Thread-safe.
 ///
 /// Those of the engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader here.
+/// A [renewal][Renewing] that would meet other calls takes a third.
 public final class SessionCalls {
     private final Connector connector;
     private final SessionState state;
     private final CallbackQueue callbacks;
     private final CallClient providers;
     private final CallClient engine;
+    private final CallClient renewals;
     private final LongAdder started = new LongAdder();
     private final SpareArray spare = new SpareArray();
 
@@ -43,11 +47,13 @@ public final class SessionCalls {
         this.state = state;
         this.callbacks = callbacks;
         long silenceNanos = connector.streamTimeout().toNanos();
-        providers = new CallClient(() -> connector.hasStreams() ? new StreamPipe(connector.connectStream(false, deadlines.getAsLong()))
+        providers = new CallClient(() -> connector.hasStreams() ? new StreamPipe(connector.connectStream(0, deadlines.getAsLong()))
                 : new QueuePairPipe(connector.connectCalls(deadlines.getAsLong())), state, SystemClock.NANOS, silenceNanos, false,
                 byte[]::new);
-        engine = new CallClient(() -> new StreamPipe(connector.connectStream(true, deadlines.getAsLong())), state, SystemClock.NANOS,
-                silenceNanos, true, spare::take);
+        engine = new CallClient(() -> new StreamPipe(connector.connectStream(ConnectionHello.FOR_ENGINE, deadlines.getAsLong())), state,
+                SystemClock.NANOS, silenceNanos, true, spare::take);
+        renewals = new CallClient(() -> new StreamPipe(connector.connectStream(ConnectionHello.FOR_RENEWALS, deadlines.getAsLong())), state,
+                SystemClock.NANOS, silenceNanos, false, byte[]::new);
     }
 
     /// The caller whose target is the heap or named memory with the id `allocation`.
@@ -64,16 +70,24 @@ public final class SessionCalls {
     public void close() {
         providers.close();
         engine.close();
+        renewals.close();
     }
 
     /// Whether a stream is silent, and heartbeats have to show whether the whole node is.
     public boolean awaitsPing() {
-        return providers.awaitsPing();
+        return providers.awaitsPing() || renewals.awaitsPing();
     }
 
     /// Whether a call may still use the session's device.
     public boolean isBusy() {
-        return providers.isBusy();
+        return providers.isBusy() || renewals.isBusy();
+    }
+
+    /// A short call passes a long one in the outbox, but not what lies in the buffers of the sockets. A queue pair has only a few messages
+    /// in flight.
+    private CallClient providers() {
+        return Renewing.isCurrentThread() && !providers.isIdle() && connector.hasStreams() && connector.isOffered(Feature.RENEWALS)
+                ? renewals : providers;
     }
 
     private final class Target implements ResidentCaller {
@@ -110,14 +124,14 @@ public final class SessionCalls {
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-            providers.requireRoom(provider);
+            providers().requireRoom(provider);
             return callAndWait(provider, request, isUpdate, timeout, () -> Duration.ZERO);
         }
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout, Supplier<Duration> extension) {
             count(provider, request);
-            return providers.call(provider, allocation, isUpdate, ByteBuffer.wrap(request), SystemClock.nanosOf(timeout), extension)
+            return providers().call(provider, allocation, isUpdate, ByteBuffer.wrap(request), SystemClock.nanosOf(timeout), extension)
                     .array();
         }
 
@@ -175,7 +189,7 @@ public final class SessionCalls {
             try {
                 started.increment();
                 if (!takesEnginesStream(request)) {
-                    return providers.call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), () -> Duration.ZERO);
+                    return providers().call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), () -> Duration.ZERO);
                 }
                 return engine.call(provider, allocation, isUpdate, request, CallClient.UNLIMITED_NANOS, () -> Duration.ZERO);
             } catch (AccessDeniedException _) {
@@ -185,7 +199,7 @@ public final class SessionCalls {
 
         /// A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
         private boolean takesEnginesStream(ByteBuffer request) {
-            return hasStream && request.limit() <= REQUEST_BYTES_MAX && !Threads.isVital();
+            return hasStream && request.limit() <= REQUEST_BYTES_MAX && !Threads.isVital() && !Renewing.isCurrentThread();
         }
 
         @Override

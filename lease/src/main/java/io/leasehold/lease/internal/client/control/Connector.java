@@ -236,8 +236,9 @@ public final class Connector implements ControlLine.Source, AutoCloseable {
     /// Connects a stream, if the session [has them][#hasStreams()].
     ///
     /// @throws RdmaException if there is no connection in time
-    public ByteStream connectStream(boolean isForEngine, long deadlineNanos) {
-        ConnectionHello hello = new ConnectionHello(Role.STREAM, isForEngine ? ConnectionHello.FOR_ENGINE : 0, session);
+    public ByteStream connectStream(int index, long deadlineNanos) {
+        boolean isForEngine = index == ConnectionHello.FOR_ENGINE;
+        ConnectionHello hello = new ConnectionHello(Role.STREAM, index, session);
         return ((SoftwareDevice) device).connectStream(node, hello.encode(), isForEngine ? streamTimeout : left(deadlineNanos));
     }
 

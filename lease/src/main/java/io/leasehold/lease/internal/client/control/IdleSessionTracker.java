@@ -22,6 +22,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extend;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
@@ -145,7 +146,7 @@ public final class IdleSessionTracker {
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
             case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _, ReadHeapUse _ -> true;
-            case Introduce _, ClaimName _, LeaseLock _, AwaitMemory _ -> true;
+            case Introduce _, ClaimName _, LeaseLock _, AwaitMemory _, Extend _ -> true;
             default -> false;
         };
     }

@@ -26,6 +26,7 @@ import java.util.function.BooleanSupplier;
 /// exactly one wins.
 public final class LeaseWord {
     private final SessionCore session;
+    private final int number;
     private final long remote;
     private final int era;
     private final long beginNanos;
@@ -39,6 +40,7 @@ public final class LeaseWord {
 
     public LeaseWord(SessionCore session, Granted granted) {
         this.session = session;
+        number = granted.word();
         remote = session.wordRemote(granted.word());
         era = granted.era();
         beginNanos = granted.beginNanos();
@@ -82,6 +84,11 @@ public final class LeaseWord {
             target = (int) maxUnits();
         }
         return Integer.compareUnsigned(target, count) > 0 ? word(era, target) : seen;
+    }
+
+    /// Its place in the session's row.
+    int number() {
+        return number;
     }
 
     long remote() {

@@ -4,12 +4,19 @@ import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.client.data.BatchScratch;
 import io.leasehold.lease.internal.client.data.WorkChain;
 import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
+import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extend;
+import io.leasehold.lease.internal.protocol.ControlMessage.Extended;
+import io.leasehold.lease.internal.protocol.ControlMessage.WordChange;
+import io.leasehold.lease.internal.protocol.Feature;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntPredicate;
 
 /// Extends leases of a session at half-life, again and again, until they end or can live no longer. Those that are due at about the same
 /// time go together, with one doorbell. Runs on the session timer and on workers, and never waits.
@@ -17,10 +24,14 @@ import java.util.concurrent.Future;
 final class Renewals {
     private static final System.Logger LOG = System.getLogger(Renewals.class.getName());
     /// Extensions that are posted with one doorbell at most: those of thousands of leases must not keep others waiting.
-    private static final int TOGETHER_MAX = 256;
+    private static final int TOGETHER_MAX = ControlCodec.WORDS_MAX;
     /// A lease is extended earlier by at most what remains of it, shifted by so much, to go with others.
     private static final int EARLY_SHIFT = 6;
     private static final int NOWHERE = -1;
+    /// A verb waits behind all data that the session has posted. After this part of a lease's remaining time the node is asked instead.
+    private static final int PATIENCE_PART = 4;
+    /// A shorter delay is more often the scheduler's, and would only add to the node's work.
+    private static final long PATIENCE_MIN_NANOS = 10_000_000;
 
     private final SessionCore session;
     // Guarded by this; by when they are due in the node's time.
@@ -35,9 +46,6 @@ final class Renewals {
         private long dueNanos;
         private int place = NOWHERE;
         private boolean cancelled;
-        // Of the extension on the way.
-        private long expected;
-        private long desired;
 
         private Renewal(HeldLease lease, LeaseWord word, long nanos) {
             this.lease = lease;
@@ -130,61 +138,99 @@ final class Renewals {
         return group.members;
     }
 
+    /// An extension of one lease that is in flight.
+    private record Swap(Renewal renewal, long expected, long desired) {
+    }
+
     private void extend(List<Renewal> due) {
-        List<Renewal> moving = new ArrayList<>(due.size());
+        List<Swap> swaps = new ArrayList<>(due.size());
+        long earliestNanos = Long.MAX_VALUE;
         for (Renewal one : due) {
-            one.expected = one.word.seen();
-            one.desired = one.word.renewed(one.expected, one.nanos);
+            long expected = one.word.seen();
+            long desired = one.word.renewed(expected, one.nanos);
             // At its longest life it ends at its deadline.
-            if (one.desired != one.expected) {
-                moving.add(one);
+            if (desired != expected) {
+                swaps.add(new Swap(one, expected, desired));
+                earliestNanos = Math.min(earliestNanos, one.word.deadlineNanos());
             }
         }
-        if (moving.isEmpty()) {
+        if (swaps.isEmpty()) {
             return;
         }
         BatchScratch scratch = session.takeScratch();
         WorkChain chain = scratch.chain;
-        for (Renewal one : moving) {
-            chain.add(WorkChain.Kind.COMPARE_AND_SWAP, session.wordRow(), one.word.remote(), Long.BYTES, scratch.take(Long.BYTES),
-                    one.expected, one.desired);
+        for (Swap swap : swaps) {
+            chain.add(WorkChain.Kind.COMPARE_AND_SWAP, session.wordRow(), swap.renewal.word.remote(), Long.BYTES, scratch.take(Long.BYTES),
+                    swap.expected, swap.desired);
         }
         session.state().requireOpen("extension");
         chain.prepareState(WorkChain.READY);
+        AtomicBoolean isSettled = new AtomicBoolean();
+        long patienceNanos = (earliestNanos - session.clock().latestNodeNanos()) / PATIENCE_PART;
+        Future<?> detour = patienceNanos < PATIENCE_MIN_NANOS || !session.offers(Feature.RENEWALS) ? null
+                : SessionTimer.after(patienceNanos, () -> askNode(swaps, isSettled));
         session.path().submitOwn(chain, () -> {
-            List<Renewal> living = new ArrayList<>(moving.size());
-            long latestNodeNanos = session.clock().latestNodeNanos();
-            for (int i = 0; i < moving.size(); i++) {
-                if (isThere(moving.get(i), chain, i, latestNodeNanos)) {
-                    living.add(moving.get(i));
-                }
+            if (detour != null) {
+                detour.cancel(false);
             }
+            List<Renewal> living = isSettled.getAndSet(true) ? List.of() : conclude(swaps, i -> isThere(swaps.get(i), chain, i));
             session.give(scratch);
             schedule(living);
         });
     }
 
+    /// Sends the same swaps by the control queue pair. Whichever come second find the words changed, so no lease moves twice.
+    private void askNode(List<Swap> swaps, AtomicBoolean isSettled) {
+        if (isSettled.get() || !session.state().isOpen()) {
+            return;
+        }
+        Extend request = new Extend(swaps.stream().map(swap -> new WordChange(swap.renewal.word.number(), swap.expected, swap.desired))
+                .toList());
+        session.control().send("extension", request, session.deadline(), (_, reply) -> {
+            if (reply instanceof Extended(List<Long> previous) && previous.size() == swaps.size() && !isSettled.getAndSet(true)) {
+                schedule(conclude(swaps, i -> learn(swaps.get(i), previous.get(i))));
+            }
+        });
+    }
+
+    /// Returns the leases that have not ended.
+    private static List<Renewal> conclude(List<Swap> swaps, IntPredicate isThere) {
+        List<Renewal> living = new ArrayList<>(swaps.size());
+        for (int i = 0; i < swaps.size(); i++) {
+            if (isThere.test(i)) {
+                living.add(swaps.get(i).renewal);
+            }
+        }
+        return living;
+    }
+
     /// Learns how the extension at `position` ended.
     ///
     /// @return whether the lease has not ended
-    private boolean isThere(Renewal one, WorkChain chain, int position, long latestNodeNanos) {
-        HeldLease lease = one.lease;
+    private boolean isThere(Swap swap, WorkChain chain, int position) {
         if (chain.wasDone(position)) {
-            if (!one.word.learn(chain.memory.get(ValueLayout.JAVA_LONG, chain.local(position)), one.expected, one.desired)) {
-                lease.lose(Loss.ENDED_BY_NODE);
-                return false;
-            }
-            lease.expire(latestNodeNanos);
-            if (!lease.extended()) {
-                return false;
-            }
-            session.extended(lease);
-        } else if (chain.staysInDoubt(position)) {
-            // The next attempt finds out, if the lease lives so long.
-            lease.extensionInDoubt();
-        } else {
-            lease.expire(latestNodeNanos);
+            return learn(swap, chain.memory.get(ValueLayout.JAVA_LONG, chain.local(position)));
         }
+        if (chain.staysInDoubt(position)) {
+            // The next attempt finds out, if the lease lives so long.
+            swap.renewal.lease.extensionInDoubt();
+        } else {
+            swap.renewal.lease.expire(session.clock().latestNodeNanos());
+        }
+        return true;
+    }
+
+    private boolean learn(Swap swap, long previous) {
+        HeldLease lease = swap.renewal.lease;
+        if (!swap.renewal.word.learn(previous, swap.expected, swap.desired)) {
+            lease.lose(Loss.ENDED_BY_NODE);
+            return false;
+        }
+        lease.expire(session.clock().latestNodeNanos());
+        if (!lease.extended()) {
+            return false;
+        }
+        session.extended(lease);
         return true;
     }
 }

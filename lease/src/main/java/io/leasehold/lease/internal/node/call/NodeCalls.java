@@ -5,9 +5,13 @@ import com.google.common.collect.ListMultimap;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.call.CallConnection;
+import io.leasehold.lease.internal.call.FrameStream;
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
@@ -47,7 +51,7 @@ public final class NodeCalls {
     private final List<StreamLoop> engineLoops = new ArrayList<>();
     private int nextLoop;
 
-    private record Slot(NodeSession session, boolean isForEngine) {
+    private record Slot(NodeSession session, int index) {
     }
 
     /// @param replication the provider of a durable node
@@ -87,7 +91,7 @@ public final class NodeCalls {
     ///
     /// @return why the node refuses it, or `null`
     public @Nullable String add(NodeSession session, CallConnection connection) {
-        Slot slot = new Slot(session, false);
+        Slot slot = new Slot(session, 0);
         String refusal = vacate(slot);
         if (refusal == null) {
             CallServer server = new CallServer(connection, thread -> dispatcher(session, thread));
@@ -100,8 +104,9 @@ public final class NodeCalls {
     /// As for a queue pair. A provider may block, so a stream has a loop of its own unless it is for the engine alone.
     ///
     /// @param serial was drawn before the stream was accepted. The client may have left it for another by the time that it comes here.
-    public @Nullable String add(NodeSession session, ByteStream stream, long serial, Penalty penalty, boolean isForEngine) {
-        Slot slot = new Slot(session, isForEngine);
+    public @Nullable String add(NodeSession session, ByteStream stream, long serial, Penalty penalty, int index) {
+        boolean isForEngine = index == ConnectionHello.FOR_ENGINE;
+        Slot slot = new Slot(session, index <= ConnectionHello.FOR_RENEWALS ? index : 0);
         if (newestStreams.merge(slot, serial, Math::max) != serial) {
             return "the session has a later stream";
         }
@@ -115,6 +120,12 @@ public final class NodeCalls {
             ServedStream served = new ServedStream(stream, penalty, loop, authoriser.of(session), engine,
                     thread -> dispatcher(session, thread), SystemClock.NANOS);
             keep(slot, served);
+            if (index == ConnectionHello.FOR_RENEWALS) {
+                // The session's own charge covers the buffers of the other two.
+                Charge buffers = authoriser.of(session).payer().charge(Purpose.CALLS, "");
+                buffers.set(2L * FrameStream.USUAL_BYTES);
+                CompletableFuture<Void> _ = served.ended().thenRun(buffers::close);
+            }
             loop.add(served);
             return null;
         } catch (IOException e) {
@@ -150,7 +161,8 @@ public final class NodeCalls {
 
     /// Cancels the calls of `session` and closes its connections, without waiting.
     public void end(NodeSession session) {
-        for (Slot slot : List.of(new Slot(session, false), new Slot(session, true))) {
+        for (int index = 0; index <= ConnectionHello.FOR_RENEWALS; index++) {
+            Slot slot = new Slot(session, index);
             connections.get(slot).forEach(this::stop);
             newestStreams.remove(slot);
         }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.map.load;
 
+import io.leasehold.lease.internal.resident.Renewing;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
@@ -36,8 +37,11 @@ final class Renewer {
 
     private void renew() {
         try {
-            calls.tell(claimed.stream().map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array()))
-                    .toList());
+            boolean _ = Renewing.run(() -> {
+                calls.tell(claimed.stream().map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array()))
+                        .toList());
+                return true;
+            });
         } finally {
             isScheduled.set(false);
             schedule();
