@@ -12,6 +12,7 @@ public final class LockBuilder {
     private final Leasehold client;
     private final String name;
     private HandleSettings settings = DEFAULTS;
+    private boolean endsWithThread;
 
     LockBuilder(Leasehold client, String name) {
         this.client = client;
@@ -27,11 +28,18 @@ public final class LockBuilder {
         return this;
     }
 
+    /// Has the client release the lock within about a second if the thread that holds it ends, which completes [RemoteLock#whenLost()].
+    /// Without this the lock stays held, as the JDK's do, since what it guards may be half changed. The client logs a warning either way.
+    public LockBuilder releaseWhenThreadEnds() {
+        endsWithThread = true;
+        return this;
+    }
+
     /// Returns a new handle, without asking a node. It excludes all other handles of the name, even in one thread. The client closes it
     /// unless the caller does so first.
     ///
     /// @throws IllegalArgumentException if the name is empty
     public RemoteLock open() {
-        return client.own(new RemoteLock(client.opener, name, InstantSource.system(), settings.timeout(), false));
+        return client.own(new RemoteLock(client.opener, name, InstantSource.system(), settings.timeout(), false, endsWithThread));
     }
 }

@@ -14,6 +14,7 @@ import io.leasehold.structures.internal.client.lock.JointHold;
 import io.leasehold.structures.internal.client.lock.LeasedLockHold;
 import io.leasehold.structures.internal.client.lock.LockAcquisition;
 import io.leasehold.structures.internal.client.lock.LockType;
+import io.leasehold.structures.internal.client.lock.ThreadTurn;
 import io.leasehold.structures.internal.client.lock.WaitLimit;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Durations;
@@ -28,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -60,14 +60,17 @@ import org.jspecify.annotations.Nullable;
 /// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each
 /// time.
 public final class RemoteLock implements Lock, RemoteStructure {
+    private static final System.Logger LOG = System.getLogger(RemoteLock.class.getName());
+
     private final Opener opener;
     private final String name;
     private final LongSupplier clock;
     private final InstantSource wallClock;
     private final TimeLimit outageLimit;
     private final boolean isShared;
+    private final boolean endsWithThread;
     /// The threads of this handle wait here, so that one of them at most asks the node.
-    private final ReentrantLock local = new ReentrantLock(true);
+    private final ThreadTurn local = new ThreadTurn(this::noteAbandoned);
     private volatile @Nullable Hold hold;
     /// Keeps what the session has learned of a durable cluster between acquisitions.
     private volatile Optional<ClusterLocks> cluster = Optional.empty();
@@ -75,10 +78,10 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
     /// Makes the handle that all users of a client share.
     RemoteLock(Opener opener, String name, InstantSource wallClock) {
-        this(opener, name, wallClock, LockBuilder.DEFAULTS.timeout(), true);
+        this(opener, name, wallClock, LockBuilder.DEFAULTS.timeout(), true, false);
     }
 
-    RemoteLock(Opener opener, String name, InstantSource wallClock, TimeLimit outageLimit, boolean isShared) {
+    RemoteLock(Opener opener, String name, InstantSource wallClock, TimeLimit outageLimit, boolean isShared, boolean endsWithThread) {
         Preconditions.checkArgument(!name.isEmpty(), "the name of a lock is empty");
         this.opener = opener;
         this.name = name;
@@ -86,6 +89,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
         this.wallClock = wallClock;
         this.outageLimit = outageLimit;
         this.isShared = isShared;
+        this.endsWithThread = endsWithThread;
     }
 
     /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
@@ -106,13 +110,13 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
     @Override
     public void lock() {
-        local.lock();
+        local.take();
         acquire(Long.MAX_VALUE, false);
     }
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-        local.lockInterruptibly();
+        local.takeInterruptibly();
         if (!acquire(Long.MAX_VALUE, true)) {
             throw interruption();
         }
@@ -120,13 +124,13 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
     @Override
     public boolean tryLock() {
-        return local.tryLock() && acquire(0, false);
+        return local.tryTake() && acquire(0, false);
     }
 
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
         long startNanos = clock.getAsLong();
-        if (!local.tryLock(time, unit)) {
+        if (!local.tryTake(time, unit)) {
             return false;
         }
         boolean isAcquired = acquire(Durations.nanos(time, unit) - (clock.getAsLong() - startNanos), true);
@@ -145,11 +149,11 @@ public final class RemoteLock implements Lock, RemoteStructure {
     private boolean acquire(long timeoutNanos, boolean isInterruptible) {
         boolean isAcquired = false;
         try {
-            isAcquired = local.getHoldCount() > 1 ? requireKept() : await(timeoutNanos, isInterruptible);
+            isAcquired = local.depth() > 1 ? requireKept() : await(timeoutNanos, isInterruptible);
             return isAcquired;
         } finally {
             if (!isAcquired) {
-                local.unlock();
+                local.leave();
             }
         }
     }
@@ -277,7 +281,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
         // No thread that waits at this handle may begin a hold in between.
         isClosed = true;
         try {
-            while (local.isHeldByCurrentThread()) {
+            while (local.isOwn()) {
                 unlock();
             }
         } catch (LeaseExpiredException _) {
@@ -296,9 +300,27 @@ public final class RemoteLock implements Lock, RemoteStructure {
         }
     }
 
+    private void noteAbandoned(Thread thread) {
+        if (isClosed) {
+            return;
+        }
+        LOG.log(System.Logger.Level.WARNING, "thread ''{0}'' has ended without unlocking lock ''{1}'', {2}",
+                thread.getName().isEmpty() ? thread : thread.getName(), name, endsWithThread ? "so the client releases it"
+                : "which stays locked until it or its client is closed; see LockBuilder.releaseWhenThreadEnds");
+        Hold current = hold;
+        if (endsWithThread && current != null) {
+            hold = null;
+            try {
+                current.lose();
+            } finally {
+                local.pass();
+            }
+        }
+    }
+
     private Hold own() {
         Hold current = hold;
-        if (current == null || !local.isHeldByCurrentThread()) {
+        if (current == null || !local.isOwn()) {
             throw new IllegalMonitorStateException("this thread has not acquired lock '" + name + "'");
         }
         return current;
@@ -326,7 +348,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
     /// Whether this thread has acquired the lock, and has not lost it by the client's clock.
     public boolean isHeldByCurrentThread() {
-        return local.isHeldByCurrentThread() && own().isKept();
+        return local.isOwn() && own().isKept();
     }
 
     /// Completes when the client notices that this thread's hold is lost. It never does if the thread unlocks first. Each call returns
@@ -345,14 +367,14 @@ public final class RemoteLock implements Lock, RemoteStructure {
     public void unlock() {
         Hold current = own();
         try {
-            if (local.getHoldCount() == 1) {
+            if (local.depth() == 1) {
                 hold = null;
                 if (!current.end()) {
                     throw loss();
                 }
             }
         } finally {
-            local.unlock();
+            local.leave();
         }
     }
 

@@ -27,10 +27,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -385,5 +387,29 @@ final class RemoteLockTest {
         }
         destroys.get();
         assertThat(tokenOfOneHold(lock)).isPositive();
+    }
+
+    @Test
+    @SuppressWarnings("LockNotBeforeTry") // The thread is meant to leave them locked.
+    void aClientWarnsOnceOfALockWhoseThreadHasEnded_andReleasesItIfAsked() throws InterruptedException {
+        String node = start(NODE);
+        Leasehold client = connect(node);
+        RemoteLock released = client.lockBuilder("released").releaseWhenThreadEnds().open();
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        java.util.logging.Logger log = java.util.logging.Logger.getLogger(RemoteLock.class.getName());
+        log.setFilter(entry -> !warnings.add(new java.util.logging.SimpleFormatter().formatMessage(entry)));
+        own(() -> log.setFilter(null));
+        CompletableFuture<CompletableFuture<Void>> lost = new CompletableFuture<>();
+        Thread.ofPlatform().name("careless").start(() -> {
+            client.lock("kept").lock();
+            released.lock();
+            released.lock();
+            lost.complete(released.whenLost());
+        }).join();
+        lost.join().join();
+        assertThat(tokenOfOneHold(released)).isLessThan(tokenOfOneHold(connect(node).lock("released")));
+        assertThat(connect(node).lock("kept").tryLock(2, TimeUnit.SECONDS)).isFalse();
+        assertThat(warnings).satisfiesExactlyInAnyOrder(warning -> assertThat(warning).contains("'careless'", "'kept'", "stays locked"),
+                warning -> assertThat(warning).contains("'released'", "releases it"));
     }
 }
