@@ -1,7 +1,6 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Suppliers;
-import com.google.common.base.Throwables;
 import com.google.common.collect.MapMaker;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.Cluster;
@@ -16,9 +15,11 @@ import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.inventory.Inventory;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.client.arena.ArenaType;
+import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.bytes.MemoryType;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.counter.CounterType;
+import io.leasehold.structures.internal.client.handle.Closing;
 import io.leasehold.structures.internal.client.handle.Connection;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.CacheType;
@@ -54,6 +55,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A client of a memory node or a cluster, which opens [structures][RemoteStructure] by name and reconnects by itself. Thread-safe.
@@ -363,6 +365,11 @@ public final class Leasehold implements AutoCloseable {
     }
 
     /// Closes the handles that are still open, the session, and an embedded node. Closing twice is harmless.
+    ///
+    /// Each handle first waits up to its timeout for the operations that are pending or in flight.
+    ///
+    /// @throws io.leasehold.lease.OutcomeUnknownException with the number of the asynchronous writes that were not finished. The client is
+    ///     closed all the same.
     @Override
     public void close() {
         if (!isClosed.compareAndSet(false, true)) {
@@ -376,6 +383,8 @@ public final class Leasehold implements AutoCloseable {
                     }
                 }).toList());
         List<AutoCloseable> all = new ArrayList<>();
+        // Accepted writes may have been issued under a lock, and their functions may use any handle.
+        new ArrayList<>(handles).stream().flatMap(Leasehold::workOf).forEach(work -> all.add(work::close));
         locks.values().forEach(lock -> all.add(lock::end));
         // A stream of the set itself would fail if another thread opened a handle now.
         new ArrayList<>(handles).stream().sorted(Comparator.comparing(handle -> !(handle instanceof RemoteQueue))).forEach(all::add);
@@ -383,18 +392,16 @@ public final class Leasehold implements AutoCloseable {
         all.addAll(arenas);
         opener.shares().addClosers(all);
         all.add(closeRest::run);
-        List<Throwable> failures = new ArrayList<>();
-        for (AutoCloseable each : all) {
-            try {
-                each.close();
-            } catch (Exception | Error e) {
-                failures.add(e);
-            }
-        }
-        if (!failures.isEmpty()) {
-            failures.stream().skip(1).forEach(failures.getFirst()::addSuppressed);
-            Throwables.throwIfUnchecked(failures.getFirst());
-        }
+        Closing.all(all);
+    }
+
+    private static Stream<AcceptedWork> workOf(AutoCloseable handle) {
+        return switch (handle) {
+            case RemoteHashMap<?, ?> map -> Stream.of(map.work());
+            case RemoteQueue<?> queue -> Stream.of(queue.work());
+            case ReplicatedObject<?, ?> object -> Stream.of(object.work());
+            default -> Stream.empty();
+        };
     }
 
     /// Says where and how a client connects. The last of [#nodes], [#cluster] and [#embedded] counts. Not thread-safe.

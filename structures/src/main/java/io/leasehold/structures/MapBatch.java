@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.client.map.store.OrderedChanges;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import java.time.Duration;
 import java.util.List;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// batch.clear();
 /// ```
 /// Add operations, [#execute()], look at the answers by the positions that adding returned, [#clear()]. Each operation takes effect at
-/// some time during `execute()`, in any order, also where several are on one key: one that has to come after another belongs in the
-/// next batch. For one thread at a time; a batch that is used again and again allocates nothing for itself.
+/// some time during `execute()`. Those on one key do so in the order in which they were added, unless the batch only reads. For one
+/// thread at a time; a batch that is used again and again allocates nothing for itself, except for a key that repeats.
 ///
 /// @param <K> the keys
 /// @param <V> the values
@@ -39,6 +40,7 @@ public final class MapBatch<K, V> {
     /// Those that are added, and behind them changes that wait for their next use.
     private final List<K> keys = group.keys;
     private final List<Change<V>> changes = group.changes;
+    private @Nullable OrderedChanges<K, V> order;
     private boolean wasExecuted;
 
     MapBatch(Share<MapStore<K, V>> store, Codec<V> codec, long lifeNanos) {
@@ -117,31 +119,34 @@ public final class MapBatch<K, V> {
     /// Carries all of them out, 64 at a time. A batch that only reads may take more together.
     ///
     /// @throws LeaseException the first failure, one that leaves an operation in doubt before all others. The rest of the 64 are carried
-    ///         out as far as they can be, those behind them are not begun.
+    ///         out as far as they can be, except for later ones on a key that repeats. Those behind them are not begun.
     public void execute() {
-        execute("batch", !Change.anyWrites(changes, 0, keys.size()) && isWorthALoad());
+        boolean writes = Change.anyWrites(changes, 0, keys.size());
+        execute("batch", !writes && isWorthALoad(), writes);
     }
 
     /// As [#execute()], but faster for many insertions, as [RemoteHashMap#putAll] is. A failure may leave any of the operations undone.
     public void load() {
-        load("batch");
+        execute("batch", keys.size() > MapDriver.BATCH_KEYS, Change.anyWrites(changes, 0, keys.size()));
     }
 
+    /// As [#execute()], in any order.
+    ///
     /// @param name for messages
     void execute(String name) {
-        execute(name, isWorthALoad());
+        execute(name, isWorthALoad(), false);
     }
 
     private boolean isWorthALoad() {
         return keys.size() > MapDriver.BATCH_KEYS && store.get().loadsAll();
     }
 
-    /// As [#execute()], but no operation waits for a split while others can go on. After a failure any of them may be left undone.
+    /// As [#load()], in any order.
     void load(String name) {
-        execute(name, keys.size() > MapDriver.BATCH_KEYS);
+        execute(name, keys.size() > MapDriver.BATCH_KEYS, false);
     }
 
-    private void execute(String name, boolean isLoad) {
+    private void execute(String name, boolean isLoad, boolean isOrdered) {
         if (wasExecuted) {
             throw new IllegalStateException("the batch was executed already: clear it first");
         }
@@ -151,7 +156,12 @@ public final class MapBatch<K, V> {
             group.isLoad = isLoad;
             for (group.from = 0; group.from < keys.size(); group.from = group.to) {
                 group.to = Math.min(keys.size(), group.from + (isLoad ? LOAD_KEYS : MapDriver.BATCH_KEYS));
-                store.get().run(group);
+                if (isOrdered) {
+                    order = order != null ? order : new OrderedChanges<>();
+                    order.run(store.get(), group);
+                } else {
+                    store.get().run(group);
+                }
             }
         } catch (LeaseException e) {
             throw changes.stream().anyMatch(Change::hasChanged) ? e.afterPartialEffect() : e;

@@ -1,11 +1,14 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Lists;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.client.async.AsyncWorkers;
+import io.leasehold.structures.internal.client.async.AcceptedWork;
+import io.leasehold.structures.internal.client.async.HeapShare;
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.async.MapPipeline;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
@@ -20,6 +23,7 @@ import io.leasehold.structures.internal.client.map.view.ValuesView;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -34,6 +38,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -113,7 +118,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     private final HotKeys<K, V> hotKeys;
     /// `null` unless it is a cache.
     private final @Nullable Loads<K, V> loads;
-    private final AsyncWorkers workers;
+    private final AcceptedWork work;
     private final AsyncRemoteHashMap<K, V> async;
     private final Set<K> keySet;
     private final Collection<V> valuesView;
@@ -129,13 +134,13 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
         this.store = store;
         values = store.get().codecs().values();
         lifeNanos = store.get().options().timeToLive().toNanos();
-        workers = new AsyncWorkers("map '" + name + "'", MapRoot.limitOf(store.get().options()), store.get().pacing());
+        work = new AcceptedWork("map '" + name + "'", MapRoot.limitOf(store.get().options()), store.get().pacing(), HeapShare.OF_PROCESS);
         stored = new StoredEntries<>(store, lifeNanos);
         hotKeys = new HotKeys<>(store);
         keySet = new KeySetView<>(this, stored);
         valuesView = new ValuesView<>(this, stored);
         entrySet = new EntrySetView<>(this, stored);
-        async = new AsyncRemoteHashMap<>(this, workers);
+        async = new AsyncRemoteHashMap<>(this, values, Suppliers.memoize(() -> new MapPipeline<>(work, this::store, hotKeys)), false);
     }
 
     /// Opens the map `name`, making it if there is none, with the default options.
@@ -481,11 +486,33 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
         return entrySet.stream().map(Object::toString).collect(Collectors.joining(", ", "{", "}"));
     }
 
-    /// Closes this handle: gives back leases and unused memory. The map stays.
+    /// Closes this handle: gives back leases and unused memory. The map stays. It first waits up to the timeout for the operations that are
+    /// pending or in flight.
+    ///
+    /// @throws io.leasehold.lease.OutcomeUnknownException with the number of the asynchronous writes that were not finished
     @Override
     public void close() {
-        workers.close();
-        store.close();
+        try {
+            work.close();
+        } finally {
+            store.close();
+        }
+    }
+
+    AcceptedWork work() {
+        return work;
+    }
+
+    private MapStore<K, V> store() {
+        return store.get();
+    }
+
+    long lifeNanos() {
+        return lifeNanos;
+    }
+
+    Predicate<MemorySegment> matching(V value) {
+        return stored.values().bytesTo(value);
     }
 
     private static <T> T value(@Nullable T value) {

@@ -1,16 +1,21 @@
 package io.leasehold.structures;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Streams;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
-import io.leasehold.structures.internal.client.async.AsyncWorkers;
+import io.leasehold.structures.internal.client.async.AcceptedWork;
+import io.leasehold.structures.internal.client.async.HeapShare;
+import io.leasehold.structures.internal.client.handle.Closing;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.queue.Blocking;
+import io.leasehold.structures.internal.client.queue.DrainTarget;
 import io.leasehold.structures.internal.client.queue.QueueSearch;
 import io.leasehold.structures.internal.client.queue.QueueStore;
 import io.leasehold.structures.internal.client.queue.Undelivered;
+import io.leasehold.structures.internal.client.queue.async.QueuePipeline;
 import io.leasehold.structures.internal.client.queue.onesided.QueueHead;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.QueueRoot;
@@ -35,6 +40,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +95,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final QueueShape shape;
     private final Undelivered<E> undelivered;
     private final Deque<E> returned;
-    private final AsyncWorkers workers;
+    private final AcceptedWork work;
+    private final Supplier<AsyncRemoteQueue<E>> async;
     private volatile boolean isClosed;
 
     RemoteQueue(String name, Share<QueueStore<E>> share, Codec<E> codec, QueueOptions options) {
@@ -103,7 +110,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         undelivered = new Undelivered<>(name, this::offer);
         returned = undelivered.elements();
         search = new QueueSearch<>(store, returned, codec);
-        workers = new AsyncWorkers("queue '" + name + "'", limit, store.pacing());
+        work = new AcceptedWork("queue '" + name + "'", limit, store.pacing(), HeapShare.OF_PROCESS);
+        async = Suppliers.memoize(() -> new AsyncRemoteQueue<>(this, new QueuePipeline<>(work,
+                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true))), false));
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.
@@ -190,7 +199,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     }
 
     /// One attempt of a call that waits for room; `null` if there is none.
-    @Nullable Boolean tryOffer(E element, boolean waits) {
+    private @Nullable Boolean tryOffer(E element, boolean waits) {
         return put(List.of(element), waits) ? Boolean.TRUE : null;
     }
 
@@ -198,14 +207,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// [Delivery#acknowledge].
     @Override
     public @Nullable E poll() {
-        return poll(true);
+        return attempt(true, 0);
     }
 
     /// @param waits whether to wait for an unreachable node, which a caller with a timeout does itself
-    @Nullable E poll(boolean waits) {
-        return attempt(waits, 0);
-    }
-
     /// @param waitNanos how long the caller is going to wait for an element
     private @Nullable E attempt(boolean waits, long waitNanos) {
         requireOpen();
@@ -279,16 +284,15 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return consumers.await(Durations.nanos(timeout), () -> claim(!timeout.isPositive()));
     }
 
-    boolean isAcknowledged() {
-        return shape.isAcknowledged();
-    }
-
     Blocking consumers() {
         return consumers;
     }
 
-    Blocking producers() {
-        return producers;
+    void requireAcknowledged() {
+        if (!shape.isAcknowledged()) {
+            throw new IllegalStateException(
+                    "queue '" + name + "' was created with " + shape.delivery() + ": what is taken needs no acknowledgement");
+        }
     }
 
     @Nullable Delivery<E> receive(boolean waits) {
@@ -302,10 +306,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     private @Nullable Delivery<E> claim(boolean waits) {
         requireOpen();
-        if (!shape.isAcknowledged()) {
-            throw new IllegalStateException(
-                    "queue '" + name + "' was created with " + shape.delivery() + ": what is taken needs no acknowledgement");
-        }
+        requireAcknowledged();
         Claims<E> claims = new Claims<>(store);
         claims.take(1, waits);
         // What is not returned here comes back when its claim has lapsed.
@@ -335,10 +336,12 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return moved == null ? 0 : moved;
     }
 
-    /// Moves up to `most` elements to `target`, in order. If `target` refuses one, it and those that had been taken with it are
-    /// given back, if delivery is [DeliveryMode#ACKNOWLEDGED], or else kept for the next callers of this object, and after about
-    /// 3 s put at the end of the queue. Acknowledging costs a call, or two one-sided round trips, more for each batch; what fails to be
-    /// acknowledged comes back.
+    /// Moves up to `most` elements to `target`, in order. What `target` refuses is still in the queue.
+    ///
+    /// With [DeliveryMode#ACKNOWLEDGED] it is given back. Acknowledging costs a call, or two one-sided round trips, more for each batch;
+    /// what fails to be acknowledged comes back. Otherwise it takes only as many at a time as `target` is sure to accept: any number for
+    /// the JDK's lists, deques and hash sets, the remaining capacity of its blocking queues, and else one. An element that is refused all
+    /// the same is kept for the next callers of this object, and after about 3 s put at the end of the queue.
     ///
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `target`; those before them are
     @Override
@@ -365,8 +368,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         boolean isEmpty = false;
         while (moved < most && !isEmpty) {
             Claims<E> taken = new Claims<>(store);
+            int wanted = Math.min(most - moved, shape.isAcknowledged() ? Integer.MAX_VALUE : DrainTarget.roomOf(target));
             try {
-                isEmpty = taken.take(most - moved, waits && moved == 0);
+                isEmpty = wanted > 0 ? taken.take(wanted, waits && moved == 0) : store.isEmpty();
             } catch (OutcomeUnknownException e) {
                 deliver(taken, target, most - moved);
                 throw e;
@@ -376,6 +380,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
                 }
                 LOG.log(Level.WARNING, "queue '" + name + "': moved " + moved + " elements, then failed", e);
                 return moved;
+            }
+            if (wanted == 0 && !isEmpty) {
+                throw new IllegalStateException("Queue full");
             }
             moved += deliver(taken, target, most - moved);
         }
@@ -399,11 +406,6 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
                 keep(taken.subList(delivered, taken.size()));
             }
         }
-    }
-
-    /// For a caller that acknowledges or releases later.
-    Claims<E> newClaims() {
-        return new Claims<>(store);
     }
 
     /// Takes all elements and drops them.
@@ -507,12 +509,11 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// The same queue with methods that return futures.
     public AsyncRemoteQueue<E> async() {
-        return new AsyncRemoteQueue<>(this, workers);
+        return async.get();
     }
 
-    /// Keeps an element that could not be delivered for the next caller.
-    void takeBack(E element) {
-        returned.add(element);
+    AcceptedWork work() {
+        return work;
     }
 
     /// The queue's name.
@@ -527,17 +528,21 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
     }
 
-    /// Ends this object's use of the queue: the session gives back the leases and unused blocks that it holds for it. The queue
-    /// stays. Elements that this object took and could not deliver go to the end of the queue, as far as there is room.
+    /// Ends this object's use of the queue: the session gives back the leases and unused blocks that it holds for it. The queue stays.
+    ///
+    /// It waits up to the timeout for the asynchronous operations. Elements that this object took and could not deliver go to the end of
+    /// the queue, for which it waits as long for room.
+    ///
+    /// @throws OutcomeUnknownException with the number of the puts that were not finished, or of the elements that are lost
     @Override
     public void close() {
         if (!isClosed) {
-            workers.close();
-            undelivered.close();
-            isClosed = true;
-            consumers.close();
-            producers.close();
-            share.close();
+            Closing.all(List.of(work::close, () -> undelivered.close(limit.startWhole(store.pacing(), "closing")), () -> {
+                isClosed = true;
+                consumers.close();
+                producers.close();
+                share.close();
+            }));
         }
     }
 }

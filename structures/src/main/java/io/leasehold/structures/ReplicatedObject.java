@@ -1,6 +1,10 @@
 package io.leasehold.structures;
 
+import io.leasehold.structures.internal.client.async.AcceptedWork;
+import io.leasehold.structures.internal.client.async.AsyncOperation;
+import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.client.async.AsyncWorkers;
+import io.leasehold.structures.internal.client.async.HeapShare;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -20,6 +24,7 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
     private final Codec<O> operations;
     private final Codec<R> results;
     private final String what;
+    private final AcceptedWork work;
     private final AsyncWorkers workers;
 
     ReplicatedObject(Share<ObjectStore> store, ObjectType<?, O, R> type) {
@@ -29,7 +34,9 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
         operations = type.operations();
         results = type.results();
         what = "an operation on " + spec.kind().noun() + " '" + spec.name() + "'";
-        workers = new AsyncWorkers("'" + spec.name() + "'", store.get().client().timeout(), store.get().client().pacing());
+        work = new AcceptedWork("'" + spec.name() + "'", store.get().client().timeout(), store.get().client().pacing(),
+                HeapShare.OF_PROCESS);
+        workers = new AsyncWorkers(work);
     }
 
     /// The name under which the object was opened.
@@ -52,11 +59,15 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
         return ArrayCodec.decode(results, store.get().apply(what, bytes, type.isQuery(operation)));
     }
 
-    /// As [#apply], but returns at once. The operation must not be modified until the future completes. Those that are pending together
-    /// happen in any order, and up to 32 are in flight. If `cancel` returns true, the operation has changed nothing, and never will.
+    /// As [#apply], but returns at once. Those that are pending together happen in any order, and up to 32 are in flight. They are
+    /// bounded as [a map's][AsyncRemoteHashMap] are. If `cancel` returns true, the operation has changed nothing, and never will.
     public CompletableFuture<R> applyAsync(O operation) {
-        return type.isQuery(Objects.requireNonNull(operation, "operation")) ? workers.read(() -> apply(operation))
-                : workers.run(() -> apply(operation));
+        boolean isQuery = type.isQuery(Objects.requireNonNull(operation, "operation"));
+        return AcceptedWork.issuing(() -> {
+            byte[] bytes = ArrayCodec.encode(operations, operation);
+            return workers.run(new AsyncOperation<>(isQuery ? Kind.READ : Kind.WRITE, bytes.length),
+                    () -> ArrayCodec.decode(results, store.get().apply(what, bytes, isQuery)));
+        });
     }
 
     /// Starts the timeout of an update that takes several operations.
@@ -64,11 +75,20 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
         return new RetryBudget(store.get().client().begin(what));
     }
 
-    /// Closes this handle; the object stays.
+    AcceptedWork work() {
+        return work;
+    }
+
+    /// Closes this handle, after it has waited up to its timeout for its asynchronous operations; the object stays.
+    ///
+    /// @throws io.leasehold.lease.OutcomeUnknownException with the number of the changes among them that were not finished
     @Override
     public void close() {
-        workers.close();
-        store.close();
+        try {
+            work.close();
+        } finally {
+            store.close();
+        }
     }
 
     @Override

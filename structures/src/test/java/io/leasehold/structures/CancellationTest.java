@@ -101,11 +101,11 @@ final class CancellationTest {
     void aMapReadInFlightCanBeCancelledButAWriteCannot() {
         try (var map = OnMemory.map(memory, "map", Codec.INT, Codec.INT, MapWorld.OPTIONS)) {
             assertThat(inFlight(() -> map.async().get(1)).cancel(true)).isTrue();
-            CompletableFuture<Integer> put = inFlight(() -> map.async().put(1, 2));
+            CompletableFuture<Integer> put = inFlight(() -> map.async().put(2, 2));
             assertThat(put.cancel(true)).isFalse();
             respond();
             assertThat(put.join()).isNull();
-            assertThat(map.get(1)).isEqualTo(2);
+            assertThat(map.get(2)).isEqualTo(2);
         }
     }
 }

@@ -73,9 +73,9 @@ final class ArchitectureTest {
                     "node.cache", "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle",
                     "client.cluster", "client.type", "client.map.state", "client.map.change", "client.map.called", "client.map.resize",
                     "client.map.onesided", "client.map.events", "client.map.engine", "client.map.store", "client.map.partitioned",
-                    "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.queue.path", "client.queue.called",
-                    "client.queue.onesided", "client.queue", "client.bytes", "client.counter", "client.lock", "client.sorted",
-                    "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
+                    "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.map.async", "client.queue.path",
+                    "client.queue.called", "client.queue.onesided", "client.queue", "client.queue.async", "client.bytes", "client.counter",
+                    "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

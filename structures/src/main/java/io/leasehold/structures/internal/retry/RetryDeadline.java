@@ -31,6 +31,11 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
         return remainingNanos() < 0;
     }
 
+    /// The same for an operation that has begun earlier.
+    public RetryDeadline startedAt(long earlierNanos) {
+        return new RetryDeadline(what, setting, pacing, earlierNanos, timeoutNanos, waits);
+    }
+
     /// The same for a caller that waits out an outage itself.
     public RetryDeadline waiting(boolean itself) {
         return new RetryDeadline(what, setting, pacing, startNanos, timeoutNanos, itself);

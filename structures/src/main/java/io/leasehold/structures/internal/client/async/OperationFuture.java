@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.async;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -18,16 +19,6 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
     /// How long [#cancel] waits for an attempt, which normally takes a round trip or two.
     private static final Duration CANCEL_WAIT = Duration.ofSeconds(1);
 
-    /// What an attempt does to the structure.
-    enum Kind {
-        /// It changes nothing, so nothing is deferred.
-        READ,
-        /// It writes. Cancellation is deferred; a timeout, which makes no claim about the effect, is not.
-        WRITE,
-        /// It takes elements, which only this future can deliver, so every outcome is deferred.
-        TAKE
-    }
-
     private final Kind kind;
     private final boolean polls;
     /// Guards the fields below. It is never held during completion, which runs the callers' callbacks.
@@ -35,6 +26,7 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
     private @Nullable Thread worker;
     /// Applies the first outcome that a caller asked for.
     private @Nullable BooleanSupplier withdrawal;
+    private boolean isWithdrawn;
 
     /// @param polls whether an attempt may end without effect and be repeated
     OperationFuture(Kind kind, boolean polls) {
@@ -53,19 +45,21 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
         }
     }
 
-    /// Ends an attempt that had no effect; returns whether that let a deferred outcome complete the future.
+    /// Ends an attempt that had no effect. It returns false if the future is done, or if an outcome was deferred, which [#succeed] then
+    /// applies.
     boolean endAttempt() {
-        BooleanSupplier deferred;
         synchronized (lock) {
-            worker = null;
-            deferred = withdrawal;
+            isWithdrawn = withdrawal != null;
+            if (!isWithdrawn) {
+                worker = null;
+            }
+            return !isWithdrawn && !isDone();
         }
-        return deferred != null && deferred.getAsBoolean();
     }
 
-    /// Completes with the operation's own result.
+    /// Completes with the operation's own result, and returns whether the future has taken it.
     boolean succeed(@Nullable T result) {
-        return super.complete(result);
+        return (isWithdrawn && withdrawal != null) ? withdrawal.getAsBoolean() : super.complete(result);
     }
 
     /// Completes with the operation's own failure.
@@ -113,6 +107,12 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
             }
         }
         return outcome.getAsBoolean();
+    }
+
+    boolean isInFlight() {
+        synchronized (lock) {
+            return worker != null;
+        }
     }
 
     private boolean isWorker() {

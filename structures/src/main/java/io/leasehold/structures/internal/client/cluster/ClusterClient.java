@@ -298,8 +298,11 @@ public final class ClusterClient {
         return over;
     }
 
-    /// Refuses further operations. The sessions belong to the program's.
+    /// Refuses further operations, and waits up to the timeout for the commands in flight. The sessions belong to the program's.
     public void close() {
         isClosed = true;
+        if (Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, LANES_MAX, timeout.length())) {
+            lanesLeft.release(LANES_MAX);
+        }
     }
 }

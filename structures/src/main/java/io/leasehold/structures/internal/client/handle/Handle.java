@@ -42,6 +42,7 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
     /// After it has shed nothing, a handle pauses for so many times as long as the attempt took.
     private static final int SHED_PAUSE_FACTOR = 4;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
+    private static final Duration CLOSE_POLL = Duration.ofMillis(50);
 
     private final String name;
     private final Retry retry;
@@ -336,6 +337,11 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
         }
         releaseOrigin();
         current.retireAndClose();
+        // A response may hold what the node has given up for good, such as an element.
+        RetryDeadline deadline = retry.start();
+        while (origin != null && current.isBusy() && current.memory.isConnected() && !deadline.isOver()) {
+            current.awaitClosed(CLOSE_POLL);
+        }
         if (!current.isBusy()) {
             // The timer may be closing it, and the caller may close the session next.
             current.awaitClosed(CLOSE_WAIT);

@@ -1,8 +1,10 @@
 package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HandleTimer;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.Deque;
@@ -20,6 +22,8 @@ import java.util.function.Predicate;
 public final class Undelivered<E> {
     private static final Logger LOG = System.getLogger(Undelivered.class.getName());
     private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long PAUSE_MIN_NANOS = 1_000_000;
+    private static final long PAUSE_MAX_NANOS = 100_000_000;
 
     private final Deque<E> elements = new ConcurrentLinkedDeque<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
@@ -87,12 +91,18 @@ public final class Undelivered<E> {
         }
     }
 
-    /// Puts back what it can, and logs the loss of the rest.
-    public void close() {
-        boolean _ = putBack();
-        if (!elements.isEmpty()) {
-            LOG.log(Level.WARNING, "queue ''{0}'': lost {1} elements that were taken and not delivered", name, elements.size());
-            elements.clear();
+    /// Puts back all that the queue takes until the deadline.
+    ///
+    /// @throws OutcomeUnknownException if it has had to drop some
+    public void close(RetryDeadline deadline) {
+        for (int attempts = 0; putBack() && !elements.isEmpty() && !deadline.isOver(); attempts++) {
+            deadline.pacing().backOff(attempts, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
+        }
+        int lost = elements.size();
+        elements.clear();
+        if (lost > 0) {
+            throw OutcomeUnknownException.of("queue '" + name + "' is closed, but has lost " + lost
+                    + " elements that were taken, were not delivered, and could not be put back", null);
         }
     }
 }

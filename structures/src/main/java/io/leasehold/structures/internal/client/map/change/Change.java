@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,10 @@ public final class Change<V> implements Intent<V> {
     private byte @Nullable [] keyBytes;
     private byte @Nullable [] valueBytes;
     private @Nullable V previous;
+    private int previousBytes;
+    /// Whether it copies the previous value to `previousEncoding` instead of decoding it.
+    private boolean keepsEncoding;
+    private @Nullable MemorySegment previousEncoding;
     private boolean wasPresent;
     private Action action = Action.KEEP;
     private boolean isDone;
@@ -136,6 +141,23 @@ public final class Change<V> implements Intent<V> {
     /// The value before the operation; `null` if there was none, or if the operation does not read it.
     public @Nullable V previous() {
         return previous;
+    }
+
+    /// The length of the value that it has read last.
+    public int previousBytes() {
+        return previousBytes;
+    }
+
+    /// Returns a change that leaves the previous value undecoded.
+    static <V> Change<V> undecoding(ChangeKind kind, Codec<V> codec, @Nullable V value, long lifeNanos) {
+        Change<V> change = new Change<>(kind, codec, value, null, lifeNanos);
+        change.keepsEncoding = true;
+        return change;
+    }
+
+    /// That value of such a change, which is empty unless it [reads values][#readsValue]; `null` if there was no entry.
+    @Nullable MemorySegment previousEncoding() {
+        return wasPresent ? previousEncoding : null;
     }
 
     /// As [#previous()], once: from then on this can be used for another entry.
@@ -256,7 +278,7 @@ public final class Change<V> implements Intent<V> {
 
     @Override
     public @Nullable MemorySegment storedValue() {
-        return storedValue;
+        return storedValue != null || valueBytes == null ? storedValue : MemorySegment.ofArray(valueBytes);
     }
 
     @Override
@@ -287,7 +309,11 @@ public final class Change<V> implements Intent<V> {
     @Override
     public Action present(MemorySegment bytes) {
         wasPresent = true;
-        if (expected != null) {
+        previousBytes = (int) bytes.byteSize();
+        if (keepsEncoding) {
+            previousEncoding = MemorySegment.ofArray(bytes.toArray(ValueLayout.JAVA_BYTE));
+            action = kind.action(true);
+        } else if (expected != null) {
             wasPresent = expected.test(bytes);
             action = wasPresent ? kind.action(true) : Action.KEEP;
         } else {
@@ -299,10 +325,11 @@ public final class Change<V> implements Intent<V> {
 
     /// As [#present], for a value that lies in an array.
     public Action presentIn(byte[] bytes, int at, int length) {
-        if (expected != null) {
+        if (expected != null || keepsEncoding) {
             return present(MemorySegment.ofArray(bytes).asSlice(at, length));
         }
         wasPresent = true;
+        previousBytes = length;
         previous = readsValue() ? ArrayCodec.decode(codec, bytes, at, length) : null;
         action = kind.action(true);
         return action;

@@ -88,8 +88,11 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
 
         private byte[] value() {
             MemorySegment stored = intent.storedValue();
-            return stored != null ? stored.toArray(ValueLayout.JAVA_BYTE)
-                    : encode("value", codecs.values(), intent.value(), Edit.VALUE_BYTES_MAX);
+            if (stored == null) {
+                return encode("value", codecs.values(), intent.value(), Edit.VALUE_BYTES_MAX);
+            }
+            Edit.checkLength("value", stored.byteSize(), Edit.VALUE_BYTES_MAX);
+            return stored.toArray(ValueLayout.JAVA_BYTE);
         }
 
         void decide(@Nullable MemorySegment value) {
@@ -151,9 +154,13 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         return ArrayCodec.encode(codec, value);
     }
 
-    private Partition partitionOf(byte[] key) {
-        return partitions.get(partitions.size() == 1 ? 0
-                : Math.floorMod(Hashing.murmur3_32_fixed().hashBytes(key).asInt(), partitions.size()));
+    @Override
+    public int partitionOf(byte[] key) {
+        return partitions.size() == 1 ? 0 : Math.floorMod(Hashing.murmur3_32_fixed().hashBytes(key).asInt(), partitions.size());
+    }
+
+    private Partition holderOf(byte[] key) {
+        return partitions.get(partitionOf(key));
     }
 
     @Override
@@ -194,7 +201,7 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     @Override
     public @Nullable V get(K key) {
         byte[] bytes = encodeKey(key);
-        Partition partition = partitionOf(bytes);
+        Partition partition = holderOf(bytes);
         MemorySegment value = partition.events.get(bytes, partition.reader);
         return value == null ? null : codecs.values().decode(value);
     }
@@ -225,12 +232,12 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
         RetryDeadline deadline = client.begin(operation + what);
         if (keys.size() == 1) {
             Step only = new Step(keys.getFirst(), intents.apply(0));
-            runAll(partitionOf(only.key), List.of(only), deadline);
+            runAll(holderOf(only.key), List.of(only), deadline);
             return;
         }
         // Partitions are equal by identity, since their readers are.
         Map<Partition, List<Step>> steps = IntStream.range(0, keys.size()).mapToObj(i -> new Step(keys.get(i), intents.apply(i)))
-                .collect(Collectors.groupingBy(step -> partitionOf(step.key)));
+                .collect(Collectors.groupingBy(step -> holderOf(step.key)));
         steps.forEach((partition, some) -> runAll(partition, some, deadline));
     }
 

@@ -23,6 +23,9 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
 
     boolean hasEvents();
 
+    /// Which of the [#partitions] has an encoded key.
+    int partitionOf(byte[] key);
+
     @Nullable V get(K key);
 
     /// Carries out one operation.
@@ -78,6 +81,12 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
             keys.add(key);
             changes.add(change);
             to++;
+        }
+
+        void clear() {
+            keys.clear();
+            changes.clear();
+            to = 0;
         }
     }
 }

@@ -13,8 +13,6 @@ public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
     /// As [#onPartition], for that of an encoded key.
     <T extends @Nullable Object> T onKey(byte[] key, Function<DirectMap<K, V>, T> use);
 
-    int partitionOf(byte[] key);
-
     /// Sets what is stated of a cache, unless the principal may only read it.
     void configure(CacheSettings stated);
 

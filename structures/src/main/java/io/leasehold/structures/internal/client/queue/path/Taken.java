@@ -13,9 +13,14 @@ public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @N
     /// The element.
     public E get() {
         if (value == null) {
-            throw failure != null ? failure : new IllegalStateException("the codec decoded null");
+            throw failureToDecode();
         }
         return value;
+    }
+
+    /// Why it has no value.
+    public RuntimeException failureToDecode() {
+        return failure != null ? failure : new IllegalStateException("the codec decoded null");
     }
 
     /// Where it is in the queue.

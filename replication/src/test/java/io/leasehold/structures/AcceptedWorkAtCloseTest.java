@@ -1,0 +1,171 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.testkit.Await;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// An orderly close of a client, while its handles have work in flight.
+@Timeout(120)
+@ParameterizedClass
+@EnumSource(AcceptedWorkAtCloseTest.Way.class)
+final class AcceptedWorkAtCloseTest {
+    private static final AtomicInteger NAMES = new AtomicInteger();
+
+    private static TestCluster cluster;
+
+    private final String name = "it" + NAMES.incrementAndGet();
+    private final Leasehold observer = cluster.connect();
+    private final Leasehold client = cluster.connect();
+
+    @Parameter
+    private Way way;
+
+    enum Way { CALLS, ONE_SIDED, REPLICATED }
+
+    @BeforeAll
+    static void start(@TempDir Path root) {
+        cluster = TestCluster.durable(root, 1).over(Link.TCP).memory(128 << 20).startAll();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        observer.close();
+    }
+
+    private AccessPath path() {
+        return way == Way.ONE_SIDED ? AccessPath.ONE_SIDED : AccessPath.AUTOMATIC;
+    }
+
+    private RemoteHashMap<Integer, Integer> map(Leasehold of) {
+        var builder = of.map(name + "map", Codec.INT, Codec.INT).timeout(TestCluster.LONG).path(path());
+        return (way == Way.REPLICATED ? builder.replicas(1) : builder).open();
+    }
+
+    private QueueBuilder<Integer> queue(Leasehold of) {
+        var builder = of.queue(name + "queue", Codec.INT).timeout(TestCluster.LONG).path(path());
+        return way == Way.REPLICATED ? builder.replicas(1) : builder;
+    }
+
+    private RemoteAtomicLong counter(Leasehold of) {
+        var builder = of.counter(name + "counter").timeout(TestCluster.LONG);
+        return (way == Way.REPLICATED ? builder.replicas(1) : builder.path(path())).open();
+    }
+
+    private static List<Integer> numbers(int count) {
+        return IntStream.range(0, count).boxed().toList();
+    }
+
+    @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // That is what the program does.
+    void acceptedWritesAreStored_alsoThoseOfHandlesThatTheProgramHasDropped() {
+        numbers(5000).forEach(map(client).async()::delete);
+        var entries = map(client).async();
+        numbers(5000).forEach(key -> entries.set(5000 + key, key));
+        numbers(5000).forEach(queue(client).open().async()::offer);
+        client.close();
+        assertThat(map(observer)).hasSize(5000);
+        assertThat(queue(observer).open()).containsExactlyElementsOf(numbers(5000));
+    }
+
+    @Test
+    void whatIsInFlightReachesItsCallerOrStays() throws Exception {
+        queue(observer).open().addAll(numbers(20_000));
+        map(observer).putAll(Maps.toMap(numbers(20_000), key -> key));
+        var queue = queue(client).open();
+        var map = map(client);
+        var counter = counter(client);
+        AtomicInteger keys = new AtomicInteger();
+        List<Runnable> steps = List.of(queue::poll, () -> queue.async().poll().join(), () -> map.remove(keys.getAndIncrement()),
+                counter::incrementAndGet);
+        List<LongAdder> counts = steps.stream().map(_ -> new LongAdder()).toList();
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Future<Throwable>> ends = numbers(4 * steps.size()).stream().map(i -> threads.submit(() -> catchThrowable(() -> {
+                while (true) {
+                    steps.get(i % steps.size()).run();
+                    counts.get(i % steps.size()).increment();
+                }
+            }))).toList();
+            Await.until(TestCluster.LONG, "all are at work", () -> counts.stream().allMatch(count -> count.sum() > 10));
+            client.close();
+            assertThat(ends).map(Future::get).allSatisfy(end -> assertThat(Throwables.getRootCause(end))
+                    .isInstanceOf(IllegalStateException.class));
+        }
+        assertThat((long) queue(observer).open().size()).isEqualTo(Math.max(0, 20_000 - counts.get(0).sum() - counts.get(1).sum()));
+        assertThat((long) map(observer).size()).isEqualTo(Math.max(0, 20_000 - counts.get(2).sum()));
+        assertThat(counter(observer).get()).isEqualTo(counts.get(3).sum());
+    }
+
+    @Test
+    void aWaitingTakeFails_andAWaitingPutIsCounted() {
+        var queue = queue(client).capacity(1).timeout(Duration.ofSeconds(1)).open();
+        queue(observer).open().add(0);
+        List<CompletableFuture<Boolean>> puts = List.of(queue.async().put(1), queue.async().put(2));
+        CompletableFuture<Integer> take = client.queue(name, Codec.INT).open().async().take();
+        assertThatExceptionOfType(OutcomeUnknownException.class).isThrownBy(client::close).withMessageContaining("2 of its asynchronous");
+        assertThatThrownBy(take::join).hasCauseInstanceOf(IllegalStateException.class);
+        assertThat(puts).allSatisfy(put -> assertThatThrownBy(put::join).isInstanceOf(CompletionException.class));
+        assertThat(queue(observer).open()).containsExactly(0);
+    }
+
+    @Test
+    void whatATargetRefusesIsStillInTheQueue() {
+        var queue = queue(observer).capacity(100).open();
+        queue.addAll(numbers(100));
+        var buffer = new ArrayBlockingQueue<Integer>(10);
+        assertThatIllegalStateException().isThrownBy(() -> queue(client).open().drainTo(buffer));
+        assertThat(buffer).containsExactlyElementsOf(numbers(10));
+        assertThat(queue).containsExactlyElementsOf(numbers(100).subList(10, 100));
+    }
+
+    @Test
+    void anUnknownTargetPutsOnlyTheRefusedElementAtStake_andACloseReportsItsLoss() {
+        var queue = queue(observer).capacity(100).open();
+        queue.addAll(numbers(100));
+        Collection<Integer> picky = new TreeSet<>((one, other) -> Integer.compare(Objects.checkIndex(one, 10), other));
+        var draining = queue(client).timeout(Duration.ofSeconds(1)).open();
+        assertThatExceptionOfType(IndexOutOfBoundsException.class).isThrownBy(() -> draining.drainTo(picky));
+        assertThat(queue).containsSequence(numbers(100).subList(11, 100));
+        IntStream.iterate(100, queue::offer, i -> i + 1).forEach(_ -> { });
+        Throwable report = catchThrowable(client::close);
+        assertThat(queue.contains(10) ? "has lost 1 " : report.getMessage()).contains("has lost 1 ");
+    }
+}

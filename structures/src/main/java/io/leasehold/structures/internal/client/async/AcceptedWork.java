@@ -1,0 +1,310 @@
+package io.leasehold.structures.internal.client.async;
+
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Accounts for the asynchronous operations that one handle has accepted. It bounds them, fails those that get no turn within the handle's
+/// timeout, and lets a close wait for the rest. Thread-safe.
+///
+/// Its monitor also guards the pipeline that runs them, so that an operation gets its admission and its place in one step.
+public final class AcceptedWork {
+    /// The operations of one handle that have not ended.
+    static final int PENDING_MAX = 1 << 16;
+    /// A handle may have so much pending whatever the others have, so that one node's outage does not stop all of them.
+    static final long OWN_BYTES = 256 << 10;
+    /// A caller that waits for room keeps no more pending, so that its last operation begins in time on a slow link too.
+    static final long WINDOW_BYTES = 4 << 20;
+
+    /// The timer keeps a handle for no longer after its last operation, and closing waits no longer for callbacks.
+    private static final long WATCH_NANOS = 1_000_000_000;
+    private static final int WATCHES_PER_TIMEOUT = 4;
+
+    private final String name;
+    private final TimeLimit timeout;
+    private final long timeoutNanos;
+    private final Pacing pacing;
+    private final LongSupplier clock;
+    private final HeapShare share;
+
+    // Guarded by this.
+    private @Nullable AsyncOperation<?> oldest;
+    private @Nullable AsyncOperation<?> newest;
+    private int count;
+    private long bytes;
+    /// The [Completions] whose callbacks have not all returned.
+    private int deliveries;
+    private int sleepers;
+    private boolean isWatched;
+    private boolean isClosed;
+    /// Whether the close is done with waiting for operations.
+    private boolean hasWaited;
+    private Runnable onClose = () -> { };
+    // The writes that have failed since the close began.
+    private int failedWrites;
+    private int doubtfulWrites;
+    private @Nullable Throwable firstFailure;
+
+    /// @param name the structure's, for messages
+    public AcceptedWork(String name, TimeLimit timeout, Pacing pacing, HeapShare share) {
+        this.name = name;
+        this.timeout = timeout;
+        timeoutNanos = Durations.nanos(timeout.length());
+        this.pacing = pacing;
+        clock = pacing.clock();
+        this.share = share;
+    }
+
+    /// Starts a thread that runs operations.
+    public static void startThread(Runnable job) {
+        Completions.THREADS.newThread(job).start();
+    }
+
+    /// Returns the future of an operation, or a failed one if `issue` throws, as for a bad argument.
+    public static <T extends @Nullable Object> CompletableFuture<T> issuing(Supplier<CompletableFuture<T>> issue) {
+        try {
+            return issue.get();
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    public long nowNanos() {
+        return clock.getAsLong();
+    }
+
+    /// Starts the timeout of something that the handle does for its operations.
+    public RetryDeadline startTimeout() {
+        return timeout.startWhole(pacing, "an asynchronous operation on " + name);
+    }
+
+    /// Has a close run `action` under the monitor, before it waits.
+    public synchronized void onClose(Runnable action) {
+        onClose = action;
+    }
+
+    public synchronized boolean isClosed() {
+        return isClosed;
+    }
+
+    /// Accepts an operation, or fails its future. The caller has the monitor, which a wait for room releases meanwhile.
+    public boolean admit(AsyncOperation<?> operation, boolean waitsForRoom) {
+        RuntimeException refusal = waitsForRoom ? awaitRoom(operation) : null;
+        if (refusal == null && (isClosed || !hasRoomFor(operation))) {
+            refusal = isClosed ? closed() : full();
+        }
+        if (refusal != null) {
+            operation.future.fail(refusal);
+            return false;
+        }
+        operation.acceptedNanos = clock.getAsLong();
+        operation.isPending = true;
+        operation.older = newest;
+        if (newest == null) {
+            oldest = operation;
+        } else {
+            newest.newer = operation;
+        }
+        newest = operation;
+        count++;
+        bytes += operation.bytes;
+        share.add(operation.bytes);
+        if (!isWatched) {
+            watchLater();
+        }
+        return true;
+    }
+
+    /// A take holds no payload, and may be what ends the wait of those that fill the share.
+    private boolean hasRoomFor(AsyncOperation<?> operation) {
+        return count < PENDING_MAX && (count == 0 || bytes + operation.bytes <= OWN_BYTES || operation.kind == Kind.TAKE
+                || share.hasRoomFor(operation.bytes));
+    }
+
+    private @Nullable RuntimeException awaitRoom(AsyncOperation<?> operation) {
+        sleepers++;
+        try {
+            while (!isClosed && !(hasRoomFor(operation) && (operation.kind == Kind.TAKE || bytes <= WINDOW_BYTES))) {
+                wait();
+            }
+            return null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return new RejectedExecutionException("interrupted while " + name + " had no room; the operation had no effect", e);
+        } finally {
+            sleepers--;
+        }
+    }
+
+    private RuntimeException full() {
+        return new RejectedExecutionException((count >= PENDING_MAX ? name + " has " + PENDING_MAX + " asynchronous operations pending"
+                : "the pending asynchronous operations of this process have reached their limit of " + share.bytesMax() + " bytes")
+                + ", so one on " + name + " had no effect; try again later, or use waitingForRoom()");
+    }
+
+    public RuntimeException closed() {
+        return new IllegalStateException(name + " was closed before the operation began or while it waited");
+    }
+
+    /// The failure of a write that must not overtake an earlier one.
+    public RuntimeException behindDoubt(@Nullable Throwable earlier) {
+        return NodeUnavailableException.of("an asynchronous write to " + name + " had no effect, because an earlier one that it has to"
+                + " follow has ended in doubt; check that one, and try again", earlier);
+    }
+
+    /// Returns what collects the operations that end in one step. The caller has to start or run it, outside the monitor.
+    public Completions newCompletions() {
+        return new Completions(this);
+    }
+
+    /// Frees the room of an operation that its pipeline is done with. The caller has the monitor.
+    ///
+    /// @param hasBegun false if [AsyncOperation#tryBegin] has said that somebody else gives it its outcome
+    public void end(AsyncOperation<?> operation, boolean hasBegun, Completions completions) {
+        if (hasBegun) {
+            handOver(operation, completions);
+        }
+        if (!operation.isPending) {
+            return;
+        }
+        operation.isPending = false;
+        if (operation.older == null) {
+            oldest = operation.newer;
+        } else {
+            operation.older.newer = operation.newer;
+        }
+        if (operation.newer == null) {
+            newest = operation.older;
+        } else {
+            operation.newer.older = operation.older;
+        }
+        operation.older = null;
+        operation.newer = null;
+        count--;
+        bytes -= operation.bytes;
+        share.add(-operation.bytes);
+        if (sleepers > 0) {
+            notifyAll();
+        }
+    }
+
+    /// Fails an operation unless it is in flight or has an outcome. It keeps its room until its pipeline comes to it. The caller has the
+    /// monitor.
+    public void failUnbegun(AsyncOperation<?> operation, Supplier<RuntimeException> failure, Completions completions) {
+        if (operation.tryBegin()) {
+            operation.fail(failure.get());
+            handOver(operation, completions);
+        }
+    }
+
+    private void handOver(AsyncOperation<?> operation, Completions completions) {
+        if (isClosed && operation.writes() && operation.failure() != null) {
+            failedWrites++;
+            doubtfulWrites += operation.isInDoubt() ? 1 : 0;
+            firstFailure = firstFailure != null ? firstFailure : operation.failure();
+        }
+        operation.isHandedOver = true;
+        deliveries += completions.isEmpty() ? 1 : 0;
+        completions.add(operation);
+    }
+
+    synchronized void noteDelivered() {
+        if (--deliveries == 0 && sleepers > 0) {
+            notifyAll();
+        }
+    }
+
+    private void watchLater() {
+        isWatched = true;
+        Future<?> _ = HandleTimer.after(Math.min(WATCH_NANOS, timeoutNanos / WATCHES_PER_TIMEOUT), this::failOverdue);
+    }
+
+    private synchronized void failOverdue() {
+        Completions completions = newCompletions();
+        long nowNanos = clock.getAsLong();
+        for (AsyncOperation<?> next = oldest; next != null && nowNanos - next.acceptedNanos > timeoutNanos; next = next.newer) {
+            long acceptedNanos = next.acceptedNanos;
+            if (next.patienceLeftNanos(nowNanos) < -timeoutNanos) {
+                failUnbegun(next, () -> startTimeout().startedAt(acceptedNanos)
+                        .unavailable("it has waited for the handle's other operations", null), completions);
+            }
+        }
+        completions.start();
+        isWatched = false;
+        if (oldest != null) {
+            watchLater();
+        }
+    }
+
+    /// Accepts no more, and waits up to the handle's timeout for what it has accepted. It then gives the callbacks a second.
+    ///
+    /// @throws OutcomeUnknownException if writes have failed meanwhile, or have not ended
+    public synchronized void close() {
+        if (isClosed) {
+            // This caller must not close the store under the other.
+            await(() -> hasWaited, timeoutNanos);
+            return;
+        }
+        isClosed = true;
+        onClose.run();
+        notifyAll();
+        await(() -> oldest == null, timeoutNanos);
+        hasWaited = true;
+        notifyAll();
+        Completions completions = newCompletions();
+        for (AsyncOperation<?> next = oldest; next != null; next = next.newer) {
+            failUnbegun(next, this::closed, completions);
+            int unfinished = next.writes() && !next.isHandedOver && !next.future.isCancelled() ? 1 : 0;
+            failedWrites += unfinished;
+            doubtfulWrites += unfinished;
+        }
+        int failed = failedWrites;
+        int doubtful = doubtfulWrites;
+        completions.start();
+        await(() -> deliveries == 0, WATCH_NANOS);
+        if (failed > 0) {
+            throw OutcomeUnknownException.of(name + " is closed, but " + failed + " of its asynchronous writes were not finished, of which "
+                    + doubtful + " may have taken effect; their futures tell which", firstFailure);
+        }
+    }
+
+    /// It keeps the interrupt status, since a close must not lose writes to an interrupt.
+    private void await(BooleanSupplier condition, long nanos) {
+        if (condition.getAsBoolean()) {
+            return;
+        }
+        boolean wasInterrupted = false;
+        AtomicBoolean isOver = new AtomicBoolean();
+        Future<?> timer = HandleTimer.after(nanos, () -> {
+            synchronized (this) {
+                isOver.set(true);
+                notifyAll();
+            }
+        });
+        sleepers++;
+        while (!condition.getAsBoolean() && !isOver.get()) {
+            try {
+                wait();
+            } catch (InterruptedException _) {
+                wasInterrupted = true;
+            }
+        }
+        timer.cancel(false);
+        sleepers--;
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package io.leasehold.structures.internal.client.async;
+
+import io.leasehold.lease.LeaseException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// An operation that a caller has issued, from its admission until its future has the outcome.
+///
+/// Whoever [begins][#tryBegin] it has it alone. That one either [pauses][#pause] it again, or notes its outcome and has [AcceptedWork] end
+/// it.
+public final class AsyncOperation<T extends @Nullable Object> {
+    /// About what an operation takes of the heap besides its keys and values.
+    private static final int OVERHEAD_BYTES = 256;
+
+    final OperationFuture<T> future;
+    final Kind kind;
+    final long bytes;
+    final long patienceNanos;
+    private final @Nullable Consumer<? super T> undelivered;
+    private @Nullable T result;
+    private @Nullable Throwable failure;
+    private boolean hasOutcome;
+
+    // The monitor of its AcceptedWork guards these.
+    long acceptedNanos;
+    @Nullable AsyncOperation<?> older;
+    @Nullable AsyncOperation<?> newer;
+    boolean isPending;
+    boolean isHandedOver;
+
+    /// What an operation does to its structure.
+    public enum Kind {
+        /// It changes nothing, so a caller may complete its future at any time.
+        READ,
+        /// It writes. While it is in flight, a cancellation is deferred; a timeout, which makes no claim about the effect, is not.
+        WRITE,
+        /// It takes elements, which only its future can deliver, so every outcome is deferred.
+        TAKE
+    }
+
+    /// @param payloadBytes of its encoded keys and values
+    public AsyncOperation(Kind kind, long payloadBytes) {
+        this(kind, payloadBytes, 0, null);
+    }
+
+    /// @param patienceNanos how long it waits for an element or for room
+    /// @param undelivered gets a result that the future could not take, because a caller had forced its outcome
+    public AsyncOperation(Kind kind, long payloadBytes, long patienceNanos, @Nullable Consumer<? super T> undelivered) {
+        this.kind = kind;
+        // Takes may wait in any number, and must leave room for the offers that they wait for.
+        bytes = kind == Kind.TAKE ? 0 : OVERHEAD_BYTES + payloadBytes;
+        this.patienceNanos = patienceNanos;
+        this.undelivered = undelivered;
+        future = new OperationFuture<>(kind, patienceNanos > 0);
+    }
+
+    public CompletableFuture<T> future() {
+        return future;
+    }
+
+    public boolean writes() {
+        return kind == Kind.WRITE;
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+
+    public boolean waits() {
+        return patienceNanos > 0;
+    }
+
+    /// How much longer it waits for an element or for room.
+    public long patienceLeftNanos(long nowNanos) {
+        return patienceNanos - (nowNanos - acceptedNanos);
+    }
+
+    /// Returns false if it is in flight, or has been withdrawn or failed.
+    public boolean tryBegin() {
+        return future.beginAttempt();
+    }
+
+    public boolean isInFlight() {
+        return future.isInFlight() && !isHandedOver;
+    }
+
+    /// Ends an attempt that had no effect, and returns false if a caller has withdrawn the operation meanwhile. That is its outcome then.
+    public boolean pause() {
+        hasOutcome = !future.endAttempt();
+        return !hasOutcome;
+    }
+
+    public void succeed(@Nullable T value) {
+        result = value;
+        hasOutcome = true;
+    }
+
+    public void fail(Throwable cause) {
+        failure = cause;
+        hasOutcome = true;
+    }
+
+    /// Notes what `work` returns or throws.
+    public void settleBy(Supplier<? extends T> work) {
+        try {
+            succeed(work.get());
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    public boolean hasOutcome() {
+        return hasOutcome;
+    }
+
+    public @Nullable Throwable failure() {
+        return failure;
+    }
+
+    /// Whether it is a write that has failed, and may have taken effect.
+    public boolean isInDoubt() {
+        return writes() && isInDoubt(failure);
+    }
+
+    public static boolean isInDoubt(@Nullable Throwable cause) {
+        return cause instanceof LeaseException typed && typed.effect() == LeaseException.Effect.UNKNOWN;
+    }
+
+    /// Completes the future, which runs the caller's callbacks.
+    void complete() {
+        if (failure != null) {
+            future.fail(failure);
+        } else if (!future.succeed(result) && result != null && undelivered != null) {
+            undelivered.accept(result);
+        }
+    }
+}
