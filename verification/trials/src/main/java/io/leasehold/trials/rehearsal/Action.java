@@ -9,7 +9,7 @@ import java.util.Set;
 enum Action {
     REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
     RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, IDLE, FULL_NODE, FULL_CACHE, BURST,
-    CROWD, KILL_CLIENT, CLONE, REWIND, ROLL, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+    CROWD, KILL_CLIENT, CLOSE_CLIENTS, THROTTLE, CLONE, REWIND, ROLL, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
 
     boolean suits(Plan.Deployment deployment) {
         if (deployment.hasDisks() || compareTo(ONE_WAY_CUT) >= 0) {
@@ -29,6 +29,8 @@ enum Action {
             case CUT -> deployment.link() == Link.TCP;
             // A plan adds it together with the structures that the client uses.
             case KILL_CLIENT -> false;
+            // A plan gives them a scene in which no data is lost.
+            case CLOSE_CLIENTS, THROTTLE -> false;
             default -> true;
         };
     }
@@ -59,8 +61,9 @@ enum Action {
     Set<Harm> harms() {
         return switch (this) {
             case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE, KILL_CLIENT -> Set.of();
+            case CLOSE_CLIENTS -> Set.of();
             case RESTART, ROLL, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
-            case BURST -> Set.of(Harm.SHORTAGE);
+            case BURST, THROTTLE -> Set.of(Harm.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);
             case REVOKE -> Set.of(Harm.REFUSAL, Harm.OUTAGE);
             case DRAIN, DISCARD, REMOVE_MEMBER -> Set.of(Harm.OUTAGE, Harm.FEWER_MEMBERS);

@@ -3,11 +3,16 @@ package io.leasehold.trials.rehearsal;
 import com.google.common.base.Stopwatch;
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseRequest;
+import io.leasehold.rig.TestNode;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.WorkQueueBuilder;
 import io.leasehold.trials.driver.Journal;
@@ -28,15 +33,20 @@ record Neighbours(Site site, Journal journal) {
     /// Of the names of their structures.
     static final String PREFIX = "ballast";
     /// The actions that leave such structures behind.
-    static final Set<Action> ACTIONS = EnumSet.of(Action.FULL_NODE, Action.FULL_CACHE, Action.BURST, Action.CROWD, Action.INSPECT);
+    static final Set<Action> ACTIONS = EnumSet.of(Action.FULL_NODE, Action.FULL_CACHE, Action.BURST, Action.CROWD, Action.INSPECT,
+            Action.CLOSE_CLIENTS, Action.THROTTLE);
     private static final Duration FILLING = Duration.ofSeconds(8);
     private static final int CLIENTS_MAX = 120;
+    private static final long SLOW_BYTES_PER_SECOND = 12_500_000;
+    /// Together they keep more than a second of such a link in flight.
+    private static final int UPLOADERS = 32;
+    private static final int UPLOAD_BYTES = 500_000;
 
     static String freshName() {
         return PREFIX + "-" + Values.nextVersion();
     }
 
-    private int drawReplicas(RandomGenerator random) {
+    int drawReplicas(RandomGenerator random) {
         return site.deployment.isDurable() ? random.nextInt(Math.min(3, site.nodes.size()) + 1) : 0;
     }
 
@@ -99,6 +109,46 @@ record Neighbours(Site site, Journal journal) {
             journal.note("the burst does not begin: " + e);
         }
         journal.note(threads + " threads have put " + count + " values of " + value.length + " bytes, with " + replicas + " replicas");
+    }
+
+    /// Each node's link carries 100 Mbit/s, which a client fills with uploads. It must keep its lock and its lease meanwhile.
+    @SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failure leaves held.
+    void uploadThroughSlowLinks(RandomGenerator random, Duration time) {
+        int replicas = drawReplicas(random);
+        byte[] value = new byte[UPLOAD_BYTES];
+        try (Leasehold other = site.connect(Credentials.NEIGHBOUR)) {
+            MapBuilder<Integer, byte[]> builder = other.map(freshName(), Codec.INT, Codec.BYTES);
+            Map<Integer, byte[]> map = (replicas > 0 ? builder.replicas(replicas) : builder).open();
+            Lease raw = other.session().allocateLeased(UPLOAD_BYTES, Duration.ofSeconds(30));
+            Lease kept = other.session().on(raw.address().node()).acquire(LeaseRequest.write(
+                    other.session().on(raw.address().node()).allocate(Long.BYTES), Long.BYTES, Duration.ofSeconds(2)).autoExtended());
+            RemoteLock lock = other.lock(freshName());
+            lock.lock();
+            site.nodes.forEach(node -> node.throttle(SLOW_BYTES_PER_SECOND));
+            long end = Span.now() + time.plusSeconds(3).toNanos();
+            IntStream.range(0, UPLOADERS).mapToObj(thread -> Thread.startVirtualThread(() -> {
+                try {
+                    while (Span.now() < end) {
+                        if (thread % 8 == 0) {
+                            map.putAll(Map.of(0, value));
+                        } else {
+                            raw.write(0, value);
+                        }
+                    }
+                } catch (LeaseException e) {
+                    journal.note("an uploader gives up: " + e);
+                }
+            })).toList().forEach(Uninterruptibles::joinUninterruptibly);
+            if (!lock.isHeldByCurrentThread() || !kept.isLive()) {
+                throw new AssertionError("a client has lost its " + (kept.isLive() ? "lock" : "lease") + " beside its own uploads");
+            }
+            lock.unlock();
+            journal.note("a client has kept its lock and its lease beside its uploads");
+        } catch (CapacityException | IllegalArgumentException e) {
+            journal.note("the uploads do not begin: " + e);
+        } finally {
+            site.nodes.forEach(TestNode::heal);
+        }
     }
 
     /// Clients come until one is refused, and each writes.

@@ -164,6 +164,8 @@ final class Operator implements Environment {
                     () -> subjects.forEach(one -> one.isResting = false));
             case FULL_NODE, FULL_CACHE -> neighbours.fill(step.action() == Action.FULL_CACHE, random, time);
             case BURST -> neighbours.burst(random, time);
+            case CLOSE_CLIENTS -> new ClosingClients(site, journal, neighbours.drawReplicas(random)).rehearse(random, time);
+            case THROTTLE -> neighbours.uploadThroughSlowLinks(random, time);
             case CROWD -> neighbours.crowd(random, time);
             case KILL_CLIENT -> journal.note(clientKill == null ? "the plan has no structure for a client" : clientKill.kill());
             case ONE_WAY_CUT, BAD_DISK, POWER_LOSS -> throw new IllegalArgumentException(step + " needs the torture's nodes");

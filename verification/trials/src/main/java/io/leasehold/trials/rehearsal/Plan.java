@@ -83,7 +83,20 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, actions, random)).limit(random.nextInt(2, 6)).toList();
         Plan plan = new Plan(seed, deployment, structures, scenes);
         // The torture's nodes come with histories of their own.
-        return (!deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan).withOrders(actions, random);
+        return (!deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan).withOrders(actions, random)
+                .withDepartures(random);
+    }
+
+    /// Gives most plans a scene in which clients close amid their work, or the links are slow, or both.
+    private Plan withDepartures(RandomGenerator random) {
+        List<Action> actions = Stream.of(Action.CLOSE_CLIENTS, Action.THROTTLE)
+                .filter(action -> random.nextInt(3) > 0 && (action == Action.CLOSE_CLIENTS || deployment.link == Link.TCP)).toList();
+        if (deployment.hasDisks || actions.isEmpty()) {
+            return this;
+        }
+        List<List<Step>> more = new ArrayList<>(scenes);
+        more.add(random.nextInt(1, scenes.size() + 1), actions.stream().map(action -> new Step(action, random.nextLong())).toList());
+        return new Plan(seed, deployment, structures, List.copyOf(more));
     }
 
     /// Gives most durable deployments a scene with a clone, a rewind or a rolling restart. The first scene stays the one that kills.

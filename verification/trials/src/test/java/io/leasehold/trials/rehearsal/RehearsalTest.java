@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.client.type.StructureType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -27,7 +28,9 @@ final class RehearsalTest {
     void aRunFindsNothing(long seed, boolean killsClient, @TempDir Path root) throws IOException {
         Coverage coverage = new Coverage();
         StringBuilder journal = new StringBuilder();
-        assertThat(Rehearsal.run(Plan.draw(seed), root, coverage, journal::append).orElse("")).isEmpty();
+        // Closes and slow links have a test of their own.
+        Plan plan = Plan.draw(seed).only(EnumSet.complementOf(EnumSet.of(Action.CLOSE_CLIENTS, Action.THROTTLE)));
+        assertThat(Rehearsal.run(plan, root, coverage, journal::append).orElse("")).isEmpty();
         assertThat(coverage.operations()).isGreaterThan(20);
         assertThat(journal.indexOf("the killed client holds nothing") >= 0).as("%s", journal).isEqualTo(killsClient);
     }
@@ -65,5 +68,15 @@ final class RehearsalTest {
         Set<String> others = Set.of("shell", "demo", "probe", "policy", "completion", "help");
         assertThat(Sets.difference(all.getSubcommands().keySet(), others)).contains("drain", "watch")
                 .allSatisfy(command -> assertThat(sources.indexOf("\"" + command + "\"")).as(command).isPositive());
+    }
+
+    @Test
+    void clientsCloseAndUploadOnSlowLinks(@TempDir Path root) throws IOException {
+        Plan plan = LongStream.iterate(0, seed -> seed + 1).mapToObj(Plan::draw).map(drawn -> drawn.only(Set.of(Action.THROTTLE)))
+                .filter(drawn -> !drawn.deployment().isDurable() && !drawn.deployment().hasProcesses() && !drawn.deployment().isSecured()
+                        && drawn.scenes().stream().anyMatch(scene -> scene.size() == 2)).findFirst().orElseThrow();
+        StringBuilder journal = new StringBuilder();
+        assertThat(Rehearsal.run(plan, root, new Coverage(), journal::append).orElse("")).isEmpty();
+        assertThat(journal).contains("has kept its lock").containsPattern("[1-9]\\d* clients have closed");
     }
 }
