@@ -255,7 +255,8 @@ public final class CalledQueue<E> implements QueuePath<E> {
         if (probes && (results == null || results.get(results.position()) == QueueProtocol.EMPTY)) {
             return results;
         }
-        boolean holds = !probes && waitNanos > 0;
+        // Beside a call that may be held back, the session's other callers cannot share their writes.
+        boolean holds = !probes && waitNanos > 0 && state.runsEmpty();
         boolean claims = state.shape().isAcknowledged();
         int bytes = 1 + Short.BYTES + (claims ? Long.BYTES : 0);
         ByteBuffer request = holds ? CallLink.newWait(Math.min(waitNanos, HOLD_NANOS), bytes) : CallLink.newRequest(true, bytes);

@@ -37,6 +37,7 @@ public final class QueueHead<E> {
     public static final int TAKE_MAX = QueueSlot.RUN_MAX;
     /// Slots that are looked at beyond what is wanted now, at least.
     private static final int AHEAD_MIN = 8;
+    private static final int SIGHT_MAX = 1024;
 
     private final Segments segments;
     private final Memory memory;
@@ -154,6 +155,8 @@ public final class QueueHead<E> {
     private final class Operation {
         private final int most;
         private final int ahead;
+        /// How far it looks, which grows while others have taken all that it sees.
+        private int sight;
         private final List<Taken<E>> harvest;
         private final RetryBudget budget;
         private final Turns.Race race = turns.begin();
@@ -170,6 +173,7 @@ public final class QueueHead<E> {
             this.most = most;
             this.harvest = harvest;
             ahead = Math.max(most, AHEAD_MIN);
+            sight = ahead;
             taking = new Taking<>(segments, blocks, budget, harvest);
         }
 
@@ -258,14 +262,16 @@ public final class QueueHead<E> {
         private boolean look(Access access) {
             SlotPage page = at.page;
             int from = page == null ? SlotPage.startWithout(at.position) : page.startFor(at.position);
-            int slots = segments.addSlots(access, at.segment, from, Math.min(at.position + ahead, segments.slots()));
+            int to = Math.min(at.position + sight, segments.slots());
+            int slots = segments.addSlots(access, at.segment, from, to);
             int back = addReleased(access);
             access.execute();
-            SlotPage seen = new SlotPage(at.segment, from, Math.min(at.position + ahead, segments.slots()), access.data(slots));
+            SlotPage seen = new SlotPage(at.segment, from, to, access.data(slots));
             noteReleased(access, back);
             access.next();
             at = at.seen(seen, at.position);
             isFresh = true;
+            sight = at.position >= to ? Math.min(2 * sight, SIGHT_MAX) : ahead;
             if (!at.isSure) {
                 budget.lostRace();
             }

@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 /// Keeps what all attachments and paths of one handle share. Thread-safe.
 public final class QueueState {
     private static final long SETTINGS_NANOS = 1_000_000_000;
+    private static final int LATELY_TAKES = 256;
 
     private final LongSupplier clock;
     private final AtomicLong tags;
@@ -19,6 +20,8 @@ public final class QueueState {
     private volatile QueueShape shape;
     private volatile long readNanos;
     private volatile boolean hadElement;
+    /// Threads may lose each other's updates.
+    private int takesSinceEmpty;
 
     public QueueState(QueueShape shape, Pacing pacing, TimeLimit timeout) {
         upgrade = new FormatUpgrade(QueueShape.FORMAT, QueueShape.UPGRADED_FORMAT, timeout);
@@ -55,7 +58,15 @@ public final class QueueState {
         return hadElement;
     }
 
+    /// Whether a consumer may have to wait, since one has found the queue empty lately.
+    public boolean runsEmpty() {
+        return takesSinceEmpty < LATELY_TAKES;
+    }
+
     public void noteTake(boolean hasElement) {
+        if (!hasElement || runsEmpty()) {
+            takesSinceEmpty = hasElement ? takesSinceEmpty + 1 : 0;
+        }
         if (hadElement != hasElement) {
             hadElement = hasElement;
         }
