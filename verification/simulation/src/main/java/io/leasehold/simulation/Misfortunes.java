@@ -14,6 +14,7 @@ final class Misfortunes {
     /// made nothing happens any more.
     private static final int IN_VAIN_MAX = 8;
     private static final long INTERVAL_MAX_NANOS = 100_000_000;
+    private static final int FIRST_DEATH_OPERATIONS = 30;
 
     private final Stage stage;
     private final SplittableRandom chance;
@@ -33,6 +34,8 @@ final class Misfortunes {
         int deaths = 0;
         int inVain = 0;
         long operations = 0;
+        // The first misfortune comes while most clients still connect, and a client that dies then leaves nothing half done.
+        long firstDeath = stage.operations() + chance.nextInt(FIRST_DEATH_OPERATIONS);
         while (stage.goesOn()) {
             inVain = stage.operations() == operations ? inVain + 1 : 0;
             operations = stage.operations();
@@ -44,7 +47,7 @@ final class Misfortunes {
                 case 0 -> pause(victim);
                 case 1 -> victim.device.cut(chance.nextInt(4 * stage.nodes().size()));
                 default -> {
-                    if (deaths < deathsMax && living.size() > 1) {
+                    if (deaths < deathsMax && living.size() > 1 && stage.operations() >= firstDeath) {
                         deaths++;
                         victim.process.kill();
                         if (chance.nextBoolean()) {
