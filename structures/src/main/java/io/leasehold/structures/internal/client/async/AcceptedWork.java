@@ -2,6 +2,8 @@ package io.leasehold.structures.internal.client.async;
 
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -31,6 +33,7 @@ public final class AcceptedWork {
     /// The timer keeps a handle for no longer after its last operation, and closing waits no longer for callbacks.
     private static final long WATCH_NANOS = 1_000_000_000;
     private static final int WATCHES_PER_TIMEOUT = 4;
+    private static final Workers SENDERS = Workers.overflowing(Threads.WORKERS_MAX, false);
 
     private final String name;
     private final TimeLimit timeout;
@@ -67,9 +70,9 @@ public final class AcceptedWork {
         this.share = share;
     }
 
-    /// Starts a thread that runs operations.
-    public static void startThread(Runnable job) {
-        Completions.THREADS.newThread(job).start();
+    /// Starts the thread of a pipeline. A virtual one would wait for each response through two threads of the JDK.
+    public static void startSender(Runnable job) {
+        SENDERS.start("leasehold-async", job);
     }
 
     /// Returns the future of an operation, or a failed one if `issue` throws, as for a bad argument.
@@ -164,9 +167,9 @@ public final class AcceptedWork {
                 + " follow has ended in doubt; check that one, and try again", earlier);
     }
 
-    /// Returns what collects the operations that end in one step. The caller has to start or run it, outside the monitor.
+    /// Returns what collects the few operations that end in one step.
     public Completions newCompletions() {
-        return new Completions(this);
+        return new Completions(this, 1);
     }
 
     /// Frees the room of an operation that its pipeline is done with. The caller has the monitor.

@@ -68,7 +68,7 @@ public final class AsyncWorkers {
             queued.add(job);
         } else {
             running++;
-            AcceptedWork.startThread(() -> run(job));
+            Completions.THREADS.newThread(() -> run(job)).start();
         }
     }
 

@@ -16,13 +16,15 @@ public final class Completions {
     private static final System.Logger LOG = System.getLogger(Completions.class.getName());
 
     private final AcceptedWork work;
-    private final List<AsyncOperation<?>> ended = new ArrayList<>();
+    private final List<AsyncOperation<?>> ended;
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicInteger completed = new AtomicInteger();
     private final AtomicBoolean hasStandby = new AtomicBoolean();
 
-    Completions(AcceptedWork work) {
+    /// Collects the operations that end in one step, of which it expects so many. The caller has to start or run it, outside the monitor.
+    public Completions(AcceptedWork work, int expected) {
         this.work = work;
+        ended = new ArrayList<>(expected);
     }
 
     void add(AsyncOperation<?> operation) {

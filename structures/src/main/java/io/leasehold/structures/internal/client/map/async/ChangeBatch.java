@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class ChangeBatch<K, V> {
     private final AcceptedWork work;
     private final boolean hasEvents;
-    private final List<Step> steps = new ArrayList<>();
+    private final List<Step> steps;
     private int operations;
     private long bytes;
     private boolean reads;
@@ -59,7 +59,8 @@ final class ChangeBatch<K, V> {
         }
     }
 
-    ChangeBatch(AcceptedWork work, boolean hasEvents) {
+    ChangeBatch(AcceptedWork work, boolean hasEvents, int expected) {
+        steps = new ArrayList<>(expected);
         this.work = work;
         this.hasEvents = hasEvents;
     }
@@ -111,7 +112,8 @@ final class ChangeBatch<K, V> {
         Throwable failure = null;
         try {
             MapStore<K, V> store = stores.get();
-            MapStore.Changes<K, V> changes = new MapStore.Changes<>("an asynchronous operation", steps.size() > MapDriver.BATCH_KEYS);
+            MapStore.Changes<K, V> changes = new MapStore.Changes<>("an asynchronous operation", steps.size() > MapDriver.BATCH_KEYS,
+                    steps.size());
             for (Step step : steps) {
                 if (step.turns.size() > 1) {
                     step.fold = new KeyFold<>(store.codecs().values(), List.copyOf(Lists.transform(step.turns, OfChange::change)));

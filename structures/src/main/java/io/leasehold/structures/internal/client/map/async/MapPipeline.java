@@ -205,18 +205,26 @@ public final class MapPipeline<K, V> {
     }
 
     private void wake(Partition partition) {
-        if (!partition.isClaimed && partition.senders < SENDERS_MAX && !partition.ready.isEmpty()) {
+        if (!partition.isClaimed && partition.senders < SENDERS_MAX && isWorthASender(partition)) {
             partition.isClaimed = true;
             partition.senders++;
-            AcceptedWork.startThread(() -> send(partition));
+            AcceptedWork.startSender(() -> send(partition));
         }
+    }
+
+    /// The second sender keeps a slow batch from holding up other keys. Any further one is only for throughput.
+    private boolean isWorthASender(Partition partition) {
+        return partition.ready.size() >= (partition.senders < 2 ? 1 : OPERATIONS_MAX / SENDERS_MAX);
     }
 
     private void send(Partition partition) {
         while (true) {
-            ChangeBatch<K, V> batch = new ChangeBatch<>(work, hasEvents);
-            Completions completions = work.newCompletions();
+            ChangeBatch<K, V> batch;
+            Completions completions;
             synchronized (work) {
+                int expected = Math.min(partition.ready.size(), OPERATIONS_MAX);
+                batch = new ChangeBatch<>(work, hasEvents, expected);
+                completions = new Completions(work, expected);
                 fill(batch, partition, completions);
             }
             batch.run(store);

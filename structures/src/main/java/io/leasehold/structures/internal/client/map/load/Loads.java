@@ -105,7 +105,7 @@ public final class Loads<K, V> {
     }
 
     private void read(List<K> keys, Map<K, @Nullable V> into) {
-        MapStore.Changes<K, V> gets = new MapStore.Changes<>("getAll", false);
+        MapStore.Changes<K, V> gets = new MapStore.Changes<>("getAll", false, 0);
         keys.stream().filter(key -> !calls.isCutOff(key)).forEach(key -> gets.add(key, Change.get(calls.store().codecs().values())));
         Supplier<Boolean> read = () -> {
             calls.store().run(gets);

@@ -166,7 +166,7 @@ public record PartitionMover(PartitionTable table, Pacing pacing) {
 
     private static void copy(Supplier<List<ScannedEntry<byte[], byte[]>>> groups, DirectMap<byte[], byte[]> target) {
         for (boolean hasMore = true; hasMore;) {
-            MapStore.Changes<byte[], byte[]> load = new MapStore.Changes<>("a move", true);
+            MapStore.Changes<byte[], byte[]> load = new MapStore.Changes<>("a move", true, 0);
             for (long bytes = 0; hasMore && load.to < LOAD_KEYS && bytes < LOAD_BYTES;) {
                 List<ScannedEntry<byte[], byte[]>> group = groups.get();
                 hasMore = !group.isEmpty();

@@ -263,7 +263,7 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public void run(Changes<K, V> all) {
-        List<Changes<K, V>> shares = partitions.stream().map(_ -> new Changes<K, V>(all.operation, all.isLoad)).toList();
+        List<Changes<K, V>> shares = partitions.stream().map(_ -> new Changes<K, V>(all.operation, all.isLoad, 0)).toList();
         for (int i = all.from; i < all.to; i++) {
             Change<V> change = all.changes.get(i);
             shares.get(partitionOf(change.keyBytes(codecs.keys(), all.keys.get(i)))).add(all.keys.get(i), change);

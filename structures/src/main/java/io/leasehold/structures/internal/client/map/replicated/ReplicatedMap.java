@@ -33,12 +33,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Implements a map behind the logs of one or more groups. Thread-safe.
@@ -235,10 +233,16 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
             runAll(holderOf(only.key), List.of(only), deadline);
             return;
         }
-        // Partitions are equal by identity, since their readers are.
-        Map<Partition, List<Step>> steps = IntStream.range(0, keys.size()).mapToObj(i -> new Step(keys.get(i), intents.apply(i)))
-                .collect(Collectors.groupingBy(step -> holderOf(step.key)));
-        steps.forEach((partition, some) -> runAll(partition, some, deadline));
+        List<List<Step>> shares = partitions.stream().<List<Step>>map(_ -> new ArrayList<>()).toList();
+        for (int i = 0; i < keys.size(); i++) {
+            Step step = new Step(keys.get(i), intents.apply(i));
+            shares.get(partitionOf(step.key)).add(step);
+        }
+        for (int i = 0; i < shares.size(); i++) {
+            if (!shares.get(i).isEmpty()) {
+                runAll(partitions.get(i), shares.get(i), deadline);
+            }
+        }
     }
 
     private void runAll(Partition partition, List<Step> steps, RetryDeadline deadline) {

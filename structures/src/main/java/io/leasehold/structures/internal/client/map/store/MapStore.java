@@ -61,8 +61,8 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
 
     /// The changes of a batch from `from` to before `to`. A batch reuses this object, so that it allocates nothing.
     final class Changes<K, V> {
-        public final List<K> keys = new ArrayList<>();
-        public final List<Change<V>> changes = new ArrayList<>();
+        public final List<K> keys;
+        public final List<Change<V>> changes;
         public String operation = "";
         public int from;
         public int to;
@@ -70,9 +70,12 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
         public boolean isLoad;
 
         public Changes() {
+            this("", false, 0);
         }
 
-        public Changes(String operation, boolean isLoad) {
+        public Changes(String operation, boolean isLoad, int expected) {
+            keys = new ArrayList<>(expected);
+            changes = new ArrayList<>(expected);
             this.operation = operation;
             this.isLoad = isLoad;
         }

@@ -219,7 +219,7 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         return BulkChange.run(bulk -> {
             for (List<ScannedEntry<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
                 for (List<ScannedEntry<K, V>> some : Lists.partition(group, isLoad ? group.size() : MapDriver.BATCH_KEYS)) {
-                    MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", isLoad);
+                    MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", isLoad, some.size());
                     some.forEach(found -> deletions.add(found.key().value(), Change.delete(codec).at(found.key())));
                     try {
                         store.get().run(deletions);

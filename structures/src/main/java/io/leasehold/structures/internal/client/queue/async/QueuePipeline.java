@@ -115,7 +115,7 @@ public final class QueuePipeline<E> {
     private void wake() {
         if (!isRunning) {
             isRunning = true;
-            AcceptedWork.startThread(this::run);
+            AcceptedWork.startSender(this::run);
         }
     }
 
