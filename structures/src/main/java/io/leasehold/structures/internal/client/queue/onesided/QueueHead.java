@@ -240,13 +240,18 @@ public final class QueueHead<E> {
                 return isVacant() || look(access);
             }
             int to = reach(page);
-            SlotPage seen = taking.take(access, page, at.position, to, Math.min(to + ahead, segments.slots()));
-            at = at.seen(seen, harvest.isEmpty() ? at.position : to);
-            isFresh = true;
+            SlotPage seen = taking.take(access, page, at.position, to, Math.min(to + sight, segments.slots()));
+            see(seen, harvest.isEmpty() ? at.position : to);
             if (harvest.isEmpty()) {
                 race.lose(access);
             }
             return false;
+        }
+
+        private void see(SlotPage page, int known) {
+            at = at.seen(page, known);
+            isFresh = true;
+            sight = at.position >= page.end ? Math.min(2 * sight, SIGHT_MAX) : ahead;
         }
 
         /// Whether nothing had been put at the cursor when this operation looked, and all before had been taken by then: the words of
@@ -269,9 +274,7 @@ public final class QueueHead<E> {
             SlotPage seen = new SlotPage(at.segment, from, to, access.data(slots));
             noteReleased(access, back);
             access.next();
-            at = at.seen(seen, at.position);
-            isFresh = true;
-            sight = at.position >= to ? Math.min(2 * sight, SIGHT_MAX) : ahead;
+            see(seen, at.position);
             if (!at.isSure) {
                 budget.lostRace();
             }
