@@ -145,6 +145,8 @@ final class ControlCodecProperties {
         ControlCodec.encode(1, new ControlMessage.Exchange(Collections.nCopies(ControlCodec.RELEASED_MAX, 1L), 1,
                 new ControlMessage.Acquire(1, 1, 1, LeaseMode.SHARED, 1, 1, 1, 1, false),
                 Collections.nCopies(ControlCodec.GRANTS_MAX - 1, new ControlMessage.Wish(1, 1, 1, LeaseMode.SHARED))), buffer);
+        ControlCodec.encode(1,
+                new ControlMessage.Extend(Collections.nCopies(ControlCodec.WORDS_MAX, new ControlMessage.WordChange(1, 1, 1))), buffer);
         NameEntry longest = new NameEntry(Kind.HEAP, name, 1);
         ControlCodec.encode(1, new ControlMessage.Names(Collections.nCopies(ControlCodec.NAMES_MAX, longest), 1), buffer);
         assertThatIllegalArgumentException().isThrownBy(() -> ControlCodec.encode(1, new OpenNamed(name + "x", 1, true), buffer))
@@ -172,7 +174,7 @@ final class ControlCodecProperties {
     Arbitrary<ControlMessage> messages() {
         List<Arbitrary<ControlMessage>> all = cases(ControlMessage.class)
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(82);
+        assertThat(all).hasSize(84);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 
