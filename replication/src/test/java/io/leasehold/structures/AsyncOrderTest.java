@@ -351,4 +351,17 @@ final class AsyncOrderTest {
             }
         }
     }
+
+    /// Reads of keys whose slots the handle remembers take a shorter way.
+    @Test
+    void aBatchAnswersRepeatedReadsOfRememberedKeys() {
+        try (Leasehold client = single.connect(); var map = map(client, Way.ONE_SIDED, "remembered")) {
+            IntStream.range(0, 31).forEach(key -> map.set(key, key));
+            MapBatch<Integer, Integer> batch = map.batch();
+            IntStream.range(0, 62).forEach(i -> batch.get(i / 2));
+            batch.set(99, 99);
+            batch.execute();
+            assertThat(IntStream.range(0, 62)).allSatisfy(i -> assertThat(batch.value(i)).isEqualTo(i / 2));
+        }
+    }
 }

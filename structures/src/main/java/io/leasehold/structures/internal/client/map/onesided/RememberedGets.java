@@ -269,6 +269,7 @@ final class RememberedGets<K, V> {
             return false;
         }
         change.present(view.value());
+        change.done();
         // After a lease has been replaced, the next update of the key needs a second round trip unless the location is confirmed.
         if (location.since() < get.since || !context.memory().mayRely(SlotWord.address(location.word()), location.since())) {
             context.locations().put(get.tag, location.slotWithBucket(), location.word(), location.blockBytes(), access.began());
