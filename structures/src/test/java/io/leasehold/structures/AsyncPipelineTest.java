@@ -35,6 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The batches of asynchronous operations. A relay holds the first up, so that the others gather.
@@ -269,5 +270,37 @@ final class AsyncPipelineTest {
         assertThatThrownBy(importer.get(199)::join).hasCauseInstanceOf(NoSuchNameException.class);
         assertThat(catchThrowable(map::close)).satisfiesAnyOf(failure -> assertThat(failure).isNull(),
                 failure -> assertThat(failure).hasMessageContaining("0 may have taken effect"));
+    }
+
+    /// Beside each bad operation are others in all phases. None may be reported as done without being so, or take effect twice.
+    @ParameterizedTest
+    @EnumSource(names = {"AUTOMATIC", "ONE_SIDED"})
+    void theOutcomesOfABatchThatFailsAreTrue(AccessPath path) {
+        Codec<Integer> picky = new ArrayCodec<>("picky", Ints::toByteArray, bytes -> Objects.checkIndex(Ints.fromByteArray(bytes), 5000));
+        var map = client.map("map", Codec.UTF_8, picky).path(path).timeout(LONG).open();
+        IntStream.range(0, 300).forEach(i -> map.set("key " + i, i % 20 == 3 ? 9999 : i));
+        List<CompletableFuture<Integer>> futures = together(300, i -> switch (i % 20) {
+            case 3 -> map.async().get("key " + i);
+            case 13 -> map.async().put("key ".repeat(100_000) + i, 0);
+            default -> map.async().put("key " + i, 1000 + i);
+        });
+        for (int i = 0; i < 300; i++) {
+            CompletableFuture<Integer> future = futures.get(i);
+            if (i % 10 == 3) {
+                assertThat(future).as("bad operation %s", i).isCompletedExceptionally();
+            } else if (future.isCompletedExceptionally()) {
+                assertThat(future.exceptionNow()).isInstanceOf(OutcomeUnknownException.class);
+            } else {
+                assertThat(List.of(future.join(), map.get("key " + i))).containsExactly(i, 1000 + i);
+            }
+        }
+    }
+
+    @Test
+    void aOneSidedWriteInDoubtIsNoSuccess() {
+        Codec<Integer> picky = new ArrayCodec<>("picky", Ints::toByteArray, bytes -> Objects.checkIndex(Ints.fromByteArray(bytes), 90));
+        var map = client.map("map", Codec.INT, picky).path(AccessPath.ONE_SIDED).open();
+        IntStream.range(0, 100).forEach(key -> map.set(key, 99));
+        assertThat(together(100, key -> map.async().put(key, 1))).allMatch(CompletableFuture::isCompletedExceptionally);
     }
 }

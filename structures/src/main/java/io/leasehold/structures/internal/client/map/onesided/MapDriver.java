@@ -376,6 +376,9 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
                     return false;
                 }
                 throw unlessInDoubt(e);
+            } catch (RuntimeException e) {
+                // One operation's codec has failed, and another may have taken effect without its result.
+                throw unlessInDoubt(e);
             }
         }
 

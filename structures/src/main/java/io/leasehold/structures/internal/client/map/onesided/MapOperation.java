@@ -61,6 +61,7 @@ final class MapOperation<K, V> {
 
     private @Nullable Intent<V> intent;
     private MapStep next = MapStep.DONE;
+    private boolean hasGivenUp;
     private Phase phase = Phase.LOCATE;
     private boolean isPosted;
     private int position;
@@ -105,6 +106,7 @@ final class MapOperation<K, V> {
     void prepare(K key, Intent<V> newIntent) {
         intent = newIntent;
         next = MapStep.AGAIN;
+        hasGivenUp = false;
         phase = Phase.LOCATE;
         block.begin(key, newIntent);
         hash = block.image().hash();
@@ -210,6 +212,7 @@ final class MapOperation<K, V> {
     /// Ends without a result.
     void giveUp() {
         next = MapStep.DONE;
+        hasGivenUp = true;
     }
 
     long hash() {
@@ -438,7 +441,7 @@ final class MapOperation<K, V> {
     /// @param wasPosted whether the steps of the last phase may have been carried out
     void end(boolean normally, boolean wasPosted) {
         near.end();
-        if (intent != null && (next == MapStep.DONE || hasTakenEffect())) {
+        if (intent != null && !hasGivenUp && (next == MapStep.DONE || hasTakenEffect())) {
             intent.done();
         }
         intent = null;
