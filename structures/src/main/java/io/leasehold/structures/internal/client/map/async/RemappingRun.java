@@ -55,7 +55,7 @@ final class RemappingRun<K, V> {
     }
 
     private @Nullable V remap(OfRemapping<K, V> turn, UnaryOperator<@Nullable V> function) {
-        return hotKeys.remap(turn.name(), turn.key(), function, () -> function.apply(null));
+        return hotKeys.remap(turn.name(), turn.key(), found -> function.apply(found), () -> function.apply(null));
     }
 
     /// Returns false if nothing has changed, and the failure may be that of a single function.
