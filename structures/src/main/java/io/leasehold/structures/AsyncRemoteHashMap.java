@@ -93,7 +93,7 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#get(Object)].
     public CompletableFuture<@Nullable V> get(K key) {
-        return change(key, () -> Change.get(values), Change::previous);
+        return change(key, () -> Change.get(values), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#containsKey(Object)].
@@ -103,12 +103,12 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#put(Object, Object)].
     public CompletableFuture<@Nullable V> put(K key, V value) {
-        return change(key, () -> Change.put(values, value(value), map.lifeNanos()), Change::previous);
+        return change(key, () -> Change.put(values, value(value), map.lifeNanos()), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#put(Object, Object, Duration)].
     public CompletableFuture<@Nullable V> put(K key, V value, Duration timeToLive) {
-        return change(key, () -> Change.put(values, value(value), MapOptions.lifeNanos(timeToLive)), Change::previous);
+        return change(key, () -> Change.put(values, value(value), MapOptions.lifeNanos(timeToLive)), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#set(Object, Object)].
@@ -123,18 +123,18 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#putIfAbsent(Object, Object)].
     public CompletableFuture<@Nullable V> putIfAbsent(K key, V value) {
-        return change(key, () -> Change.putIfAbsent(values, value(value), map.lifeNanos()), Change::previous);
+        return change(key, () -> Change.putIfAbsent(values, value(value), map.lifeNanos()), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#putIfAbsent(Object, Object, Duration)].
     public CompletableFuture<@Nullable V> putIfAbsent(K key, V value, Duration timeToLive) {
-        return change(key, () -> Change.putIfAbsent(values, value(value), MapOptions.lifeNanos(timeToLive)), Change::previous);
+        return change(key, () -> Change.putIfAbsent(values, value(value), MapOptions.lifeNanos(timeToLive)), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#replace(Object, Object)].
     public CompletableFuture<@Nullable V> replace(K key, V value) {
         return isEvolving() ? alone(key, Collections.singletonList(value), () -> map.replace(key, value))
-                : change(key, () -> Change.replace(values, value(value), map.lifeNanos()), Change::previous);
+                : change(key, () -> Change.replace(values, value(value), map.lifeNanos()), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#replace(Object, Object, Object)].
@@ -153,7 +153,7 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#remove(Object)].
     public CompletableFuture<@Nullable V> remove(K key) {
-        return change(key, () -> Change.remove(values), Change::previous);
+        return change(key, () -> Change.remove(values), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#remove(Object, Object)].

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -90,7 +91,8 @@ final class AsyncPipelineTest {
         map.putAll(Maps.toMap(IntStream.range(0, 4000).boxed().toList(), key -> key));
         assertThat(callsOf(4000, key -> map.async().set(key, -key))).isLessThan(40);
         assertThat(callsOf(4000, map.async()::get)).isLessThan(40);
-        assertThat(callsOf(4000, i -> map.async().put(0, i))).isLessThan(10);
+        assertThat(callsOf(4000, i -> map.async().put(0, i))).isLessThan(70);
+        assertThat(callsOf(4000, i -> map.async().set(0, i))).isLessThan(10);
         assertThat(callsOf(4000, _ -> map.async().merge(0, 1, Integer::sum))).isLessThan(40);
         assertThat(map.get(0)).isEqualTo(7999);
         var queue = client.queue("queue", Codec.INT).open().async();
@@ -302,5 +304,22 @@ final class AsyncPipelineTest {
         var map = client.map("map", Codec.INT, picky).path(AccessPath.ONE_SIDED).open();
         IntStream.range(0, 100).forEach(key -> map.set(key, 99));
         assertThat(together(100, key -> map.async().put(key, 1))).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    /// Its callbacks drop them, so a flood of reads never has all the values of a batch on the heap.
+    @ParameterizedTest
+    @EnumSource(names = {"AUTOMATIC", "ONE_SIDED"})
+    void longValuesAreDeliveredAheadOfTheirBatch(AccessPath path) {
+        AtomicInteger decoded = new AtomicInteger();
+        AtomicInteger delivered = new AtomicInteger();
+        var map = client.map("map", Codec.INT, new ArrayCodec<byte[]>("watched", bytes -> bytes, bytes -> {
+            int count = decoded.incrementAndGet();
+            Await.until(LONG, "earlier values are delivered", () -> count - delivered.get() <= 300);
+            return bytes;
+        })).path(path).timeout(LONG).open();
+        IntStream.range(0, 1000).forEach(key -> map.set(key, new byte[20_000]));
+        together(1000, key -> (key % 2 == 0 ? map.async().get(key) : map.async().remove(key))
+                .thenAccept(value -> delivered.addAndGet(value.length / 20_000))).forEach(CompletableFuture::join);
+        assertThat(map).hasSize(500);
     }
 }

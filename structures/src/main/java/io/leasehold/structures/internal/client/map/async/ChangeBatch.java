@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.map.async;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.NearCache;
 import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.async.AsyncOperation;
 import io.leasehold.structures.internal.client.async.Completions;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The asynchronous changes that leave together, and how each of them ends. It has one step for each key. Not thread-safe.
 final class ChangeBatch<K, V> {
+    /// Each read of a fold gets a copy of the value at the same time.
+    private static final int FOLDED_READS_MAX = 64;
+
     private final AcceptedWork work;
     private final boolean hasEvents;
     private final List<Step> steps;
@@ -27,11 +31,13 @@ final class ChangeBatch<K, V> {
     private boolean reads;
 
     /// The first operations of a line.
-    private final class Step {
+    private final class Step implements Runnable {
         final KeyLine<K, V> line;
         /// Those that have begun. Most steps have one.
         List<OfChange<K, V, ?>> turns;
         @Nullable KeyFold<V> fold;
+        /// The failure of a write that may have taken effect.
+        @Nullable Throwable doubt;
 
         Step(KeyLine<K, V> line, OfChange<K, V, ?> first) {
             this.line = line;
@@ -40,6 +46,27 @@ final class ChangeBatch<K, V> {
 
         Change<V> change() {
             return fold != null ? fold.step() : turns.getFirst().change();
+        }
+
+        /// Delivers a long value ahead of the batch, so that those of all its steps are not on the heap at once.
+        @Override
+        public void run() {
+            conclude();
+            Completions completions = new Completions(work, turns.size());
+            synchronized (work) {
+                end(completions);
+            }
+            completions.start();
+        }
+
+        void end(Completions completions) {
+            for (int i = 0; i < turns.size(); i++) {
+                AsyncOperation<?> operation = turns.get(i).operation();
+                doubt = operation.isInDoubt() ? operation.failure() : doubt;
+                work.end(operation, true, completions);
+            }
+            turns = List.of();
+            fold = null;
         }
 
         void conclude() {
@@ -82,7 +109,8 @@ final class ChangeBatch<K, V> {
     boolean tryTake(KeyLine<K, V> line, int most, Completions completions) {
         Step step = null;
         for (int taken = 0; taken < most && line.first() instanceof OfChange<K, V, ?> turn; line.removeFirst()) {
-            if (step != null && !(KeyFold.admits(step.turns.getFirst().change(), hasEvents) && KeyFold.admits(turn.change(), hasEvents))) {
+            if (step != null && !(KeyFold.admits(step.turns.getFirst().change(), hasEvents) && KeyFold.admits(turn.change(), hasEvents)
+                    && (taken < FOLDED_READS_MAX || !turn.change().readsValue()))) {
                 break;
             }
             if (!turn.operation().tryBegin()) {
@@ -112,6 +140,7 @@ final class ChangeBatch<K, V> {
         Throwable failure = null;
         try {
             MapStore<K, V> store = stores.get();
+            boolean hasNearCache = !(store.options().nearCache() instanceof NearCache.None);
             MapStore.Changes<K, V> changes = new MapStore.Changes<>("an asynchronous operation", steps.size() > MapDriver.BATCH_KEYS,
                     steps.size());
             for (Step step : steps) {
@@ -119,6 +148,10 @@ final class ChangeBatch<K, V> {
                     step.fold = new KeyFold<>(store.codecs().values(), List.copyOf(Lists.transform(step.turns, OfChange::change)));
                 }
                 changes.add(step.turns.getFirst().key(), step.change());
+                // A store brings its near cache up to date only at the end of a batch.
+                if (step.change().readsValue() && !(hasNearCache && step.change().writes())) {
+                    step.change().onLongValue(step);
+                }
             }
             store.run(changes);
         } catch (RuntimeException | Error e) {
@@ -126,7 +159,7 @@ final class ChangeBatch<K, V> {
         }
         RetryDeadline deadline = failure == null ? null : work.startTimeout();
         for (Step step : steps) {
-            if (failure == null || deadline == null || step.change().isDone()) {
+            if (failure == null || deadline == null || step.turns.isEmpty() || step.change().isDone()) {
                 step.conclude();
             } else {
                 failure = recover(step, stores, failure, deadline);
@@ -166,6 +199,7 @@ final class ChangeBatch<K, V> {
 
     private void runAlone(OfChange<K, V, ?> turn, Supplier<MapStore<K, V>> stores) {
         try {
+            turn.change().onLongValue(() -> { });
             Change<V> _ = stores.get().run("an asynchronous operation", turn.key(), turn.change());
             turn.succeed();
         } catch (RuntimeException | Error e) {
@@ -175,20 +209,10 @@ final class ChangeBatch<K, V> {
 
     /// Ends the operations, and gives `release` each line with the failure of a write that has ended in doubt there. The caller has the
     /// monitor.
-    ///
-    /// @return the bytes of the values that they have read
-    long end(Completions completions, BiConsumer<KeyLine<K, V>, @Nullable Throwable> release) {
-        long readBytes = 0;
+    void end(Completions completions, BiConsumer<KeyLine<K, V>, @Nullable Throwable> release) {
         for (Step step : steps) {
-            Throwable doubt = null;
-            for (int i = 0; i < step.turns.size(); i++) {
-                OfChange<K, V, ?> turn = step.turns.get(i);
-                readBytes += turn.change().previousBytes();
-                doubt = turn.operation().isInDoubt() ? turn.operation().failure() : doubt;
-                work.end(turn.operation(), true, completions);
-            }
-            release.accept(step.line, doubt);
+            step.end(completions);
+            release.accept(step.line, step.doubt);
         }
-        return readBytes;
     }
 }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.map.async;
 
+import io.leasehold.structures.NearCache;
 import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.async.AsyncOperation;
 import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
@@ -40,9 +41,8 @@ public final class MapPipeline<K, V> {
     /// The batches of a partition that are in flight together.
     private static final int SENDERS_MAX = 4;
     private static final int OPERATIONS_MAX = 1024;
-    /// A batch takes no further operation after so many bytes, and is expected to read no more.
+    /// A batch takes no further operation after so many bytes.
     private static final long FULL_BYTES = 1 << 20;
-    private static final int GROWTH = 4;
 
     private final AcceptedWork work;
     private final AsyncWorkers workers;
@@ -55,8 +55,6 @@ public final class MapPipeline<K, V> {
     private final ToIntFunction<byte[]> partitioner;
     private final List<Partition> partitions;
     private final Map<KeyLine<K, V>, KeyLine<K, V>> lines = new HashMap<>();
-    /// The most operations in the next batch that reads. All its values are on the heap at once, so this follows their length.
-    private int width = MapDriver.BATCH_KEYS / GROWTH;
 
     private final class Partition {
         final Queue<KeyLine<K, V>> ready = new ArrayDeque<>();
@@ -73,7 +71,9 @@ public final class MapPipeline<K, V> {
         workers = new AsyncWorkers(work);
         codecs = store.get().codecs();
         hasEvents = store.get().hasEvents();
-        readsMax = store.get().loadsAll() ? OPERATIONS_MAX : MapDriver.BATCH_KEYS;
+        // Beside a near cache, the values that the writes of a batch return are on the heap at once.
+        readsMax = store.get().loadsAll() && store.get().options().nearCache() instanceof NearCache.None ? OPERATIONS_MAX
+                : MapDriver.BATCH_KEYS;
         partitioner = store.get()::partitionOf;
         partitions = Stream.generate(Partition::new).limit(store.get().partitions()).toList();
     }
@@ -244,7 +244,7 @@ public final class MapPipeline<K, V> {
         while (!partition.ready.isEmpty() && batch.bytes() < FULL_BYTES) {
             KeyLine<K, V> line = partition.ready.element();
             boolean reads = batch.reads() || (line.first() instanceof KeyTurn.OfChange<K, V, ?> turn && turn.change().readsValue());
-            int room = (reads ? width : OPERATIONS_MAX) - batch.operations();
+            int room = (reads ? readsMax : OPERATIONS_MAX) - batch.operations();
             if (room <= 0) {
                 break;
             }
@@ -261,10 +261,7 @@ public final class MapPipeline<K, V> {
     private boolean finish(ChangeBatch<K, V> batch, Partition partition, Completions completions) {
         boolean wasClaimed = partition.isClaimed;
         partition.isClaimed = true;
-        long readBytes = batch.end(completions, (line, doubt) -> release(line, doubt, completions));
-        if (batch.reads()) {
-            width = Math.clamp(FULL_BYTES * batch.operations() / Math.max(1, readBytes), 1, Math.min(readsMax, GROWTH * width));
-        }
+        batch.end(completions, (line, doubt) -> release(line, doubt, completions));
         boolean goesOn = !wasClaimed && !partition.ready.isEmpty();
         partition.isClaimed = wasClaimed || goesOn;
         partition.senders -= goesOn ? 0 : 1;

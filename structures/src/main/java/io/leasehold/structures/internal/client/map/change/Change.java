@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <V> the values
 public final class Change<V> implements Intent<V> {
+    private static final int SHORT_BYTES = 4 << 10;
+
     private final Codec<V> codec;
     private ChangeKind kind;
     private @Nullable V value;
@@ -30,6 +32,7 @@ public final class Change<V> implements Intent<V> {
     private byte @Nullable [] valueBytes;
     private @Nullable V previous;
     private int previousBytes;
+    private @Nullable Runnable onLongValue;
     /// Whether it copies the previous value to `previousEncoding` instead of decoding it.
     private boolean keepsEncoding;
     private @Nullable MemorySegment previousEncoding;
@@ -143,11 +146,6 @@ public final class Change<V> implements Intent<V> {
         return previous;
     }
 
-    /// The length of the value that it has read last.
-    public int previousBytes() {
-        return previousBytes;
-    }
-
     /// Returns a change that leaves the previous value undecoded.
     static <V> Change<V> undecoding(ChangeKind kind, Codec<V> codec, @Nullable V value, long lifeNanos) {
         Change<V> change = new Change<>(kind, codec, value, null, lifeNanos);
@@ -155,9 +153,11 @@ public final class Change<V> implements Intent<V> {
         return change;
     }
 
-    /// That value of such a change, which is empty unless it [reads values][#readsValue]; `null` if there was no entry.
-    @Nullable MemorySegment previousEncoding() {
-        return wasPresent ? previousEncoding : null;
+    /// That value of such a change, once. It is empty unless the change [reads values][#readsValue]; `null` if there was no entry.
+    @Nullable MemorySegment takePreviousEncoding() {
+        MemorySegment taken = wasPresent ? previousEncoding : null;
+        previousEncoding = null;
+        return taken;
     }
 
     /// As [#previous()], once: from then on this can be used for another entry.
@@ -172,6 +172,14 @@ public final class Change<V> implements Intent<V> {
         isDone = true;
         keyBytes = null;
         valueBytes = null;
+        if (previousBytes > SHORT_BYTES && onLongValue != null) {
+            onLongValue.run();
+        }
+    }
+
+    /// Has it run `action` when it is done, if it has read a long value. The rest of its batch may still be in flight then.
+    public void onLongValue(Runnable action) {
+        onLongValue = action;
     }
 
     /// The encoding of its key, which is made once. It may be the key itself, and so must not be changed.

@@ -56,7 +56,7 @@ public final class KeyFold<V> {
     ///
     /// @param failures gets the position of each member whose codec has failed
     public void conclude(ObjIntConsumer<RuntimeException> failures) {
-        MemorySegment current = step.previousEncoding();
+        MemorySegment current = step.takePreviousEncoding();
         for (int i = 0; i < members.size(); i++) {
             Change<V> member = members.get(i);
             MemorySegment next = member.kind().hasValue() ? MemorySegment.ofArray(member.valueBytes()) : member.writes() ? null : current;
