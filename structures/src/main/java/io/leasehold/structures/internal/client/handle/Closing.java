@@ -22,6 +22,7 @@ public final class Closing {
         if (!failures.isEmpty()) {
             failures.stream().skip(1).forEach(failures.getFirst()::addSuppressed);
             Throwables.throwIfUnchecked(failures.getFirst());
+            throw new IllegalStateException(failures.getFirst());
         }
     }
 }
