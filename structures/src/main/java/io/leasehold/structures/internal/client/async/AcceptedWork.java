@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Its monitor also guards the pipeline that runs them, so that an operation gets its admission and its place in one step.
 public final class AcceptedWork {
+    /// A pipeline adds no further operation to a batch after so many bytes.
+    public static final long BATCH_FULL_BYTES = 1 << 20;
+
     /// The operations of one handle that have not ended.
     static final int PENDING_MAX = 1 << 16;
     /// A handle may have so much pending whatever the others have, so that one node's outage does not stop all of them.

@@ -41,8 +41,6 @@ public final class MapPipeline<K, V> {
     /// The batches of a partition that are in flight together.
     private static final int SENDERS_MAX = 4;
     private static final int OPERATIONS_MAX = 1024;
-    /// A batch takes no further operation after so many bytes.
-    private static final long FULL_BYTES = 1 << 20;
 
     private final AcceptedWork work;
     private final AsyncWorkers workers;
@@ -241,7 +239,7 @@ public final class MapPipeline<K, V> {
     }
 
     private void fill(ChangeBatch<K, V> batch, Partition partition, Completions completions) {
-        while (!partition.ready.isEmpty() && batch.bytes() < FULL_BYTES) {
+        while (!partition.ready.isEmpty() && batch.bytes() < AcceptedWork.BATCH_FULL_BYTES) {
             KeyLine<K, V> line = partition.ready.element();
             boolean reads = batch.reads() || (line.first() instanceof KeyTurn.OfChange<K, V, ?> turn && turn.change().readsValue());
             int room = (reads ? readsMax : OPERATIONS_MAX) - batch.operations();

@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// The monitor of the [AcceptedWork] guards it. Only the pipeline's one thread calls [#serve].
 final class EndLine<R extends Request> {
     private static final int OPERATIONS_MAX = 1024;
-    /// A step takes no further operation after so many bytes.
-    private static final long FULL_BYTES = 1 << 20;
     /// Without a watch at the node it polls so often.
     private static final long POLL_NANOS = 1_000_000;
     private static final long NEVER_NANOS = Long.MAX_VALUE / 2;
@@ -130,7 +128,7 @@ final class EndLine<R extends Request> {
         List<R> step = new ArrayList<>();
         long bytes = 0;
         for (Iterator<R> requests = line.values().iterator();
-                requests.hasNext() && step.size() < (isCautious ? 1 : OPERATIONS_MAX) && bytes < FULL_BYTES;) {
+                requests.hasNext() && step.size() < (isCautious ? 1 : OPERATIONS_MAX) && bytes < AcceptedWork.BATCH_FULL_BYTES;) {
             R request = requests.next();
             if (!step.isEmpty() && !request.joins(step.getLast())) {
                 break;
