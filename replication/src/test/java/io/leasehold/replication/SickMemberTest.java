@@ -2,12 +2,14 @@ package io.leasehold.replication;
 
 import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.replication.disk.GroupFiles;
@@ -39,6 +41,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -118,6 +121,37 @@ final class SickMemberTest {
             assertThat(seconds).hasValueLessThan(200);
             reader.close();
         }
+    }
+
+    @Test
+    void aReaderThatJoinsAnothersSearchKeepsItsOwnTimeout() throws Exception {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold client = cluster.connect();
+            map(client, 1).put(0, new byte[0]);
+            AtomicLong minutes = new AtomicLong();
+            ClusterClient timed = new ClusterClient(Replicas.raw(client.session()).peers(), TimeLimit.fixed(Duration.ofHours(1)),
+                    new SystemSources(() -> TimeUnit.MINUTES.toNanos(minutes.get()), new Random(1)), new SplittableRandom(1));
+            Place place = timed.onCatalogue(new Operation.Find("map"), timed.begin("test")).structure().orElseThrow().places().getFirst();
+            ReplicaReader reader = new ReplicaReader(timed, place, "map", MapOptions.defaults(), AccessPath.AUTOMATIC, true);
+            cluster.stop(0);
+            FutureTask<String> first = waitingRead(reader);
+            minutes.set(59);
+            FutureTask<String> second = waitingRead(reader);
+
+            minutes.set(61);
+            assertThatThrownBy(first::get).hasCauseInstanceOf(NodeUnavailableException.class);
+            cluster.start(0);
+
+            assertThat(second.get()).isEqualTo("read");
+            reader.close();
+        }
+    }
+
+    private static FutureTask<String> waitingRead(ReplicaReader reader) {
+        FutureTask<String> read = new FutureTask<>(() -> reader.<String>read(_ -> "read", _ -> "read"));
+        Thread thread = Thread.ofPlatform().daemon().start(read);
+        Await.until(LONG, "it waits for an authority", () -> thread.getState() == Thread.State.TIMED_WAITING);
+        return read;
     }
 
     @Test

@@ -55,7 +55,7 @@ public final class ReplicaReader {
     private volatile @Nullable View view;
     private volatile long longestNanos;
     // Guarded by this.
-    private @Nullable CompletableFuture<Void> renewal;
+    private @Nullable Renewal renewal;
     private boolean isClosed;
 
     /// An authority, and the copy that it vouches for.
@@ -63,6 +63,10 @@ public final class ReplicaReader {
     /// @param untilNanos when it ends, by this client's clock
     /// @param originMicros what to add to this client's clock to estimate the time of the log
     private record View(Session session, String heap, ReplicaTable table, long term, long untilNanos, long originMicros) {
+    }
+
+    /// A request for the next authority, which all readers share.
+    private record Renewal(RetryDeadline deadline, CompletableFuture<Void> end) {
     }
 
     /// @param what names the structure in messages
@@ -102,7 +106,7 @@ public final class ReplicaReader {
                 deadline = deadline != null ? deadline : client.begin(what);
                 after = renew(deadline);
             } else if (after.untilNanos - completedNanos < longestNanos / RENEWAL_PART) {
-                CompletableFuture<Void> _ = startRenewal();
+                Renewal _ = startRenewal(client.begin(what));
             }
             // No other node has led between two authorities of one term.
             if (after != null && after.term == before.term && after.table.equals(before.table) && completedNanos - after.untilNanos < 0) {
@@ -213,28 +217,35 @@ public final class ReplicaReader {
     ///
     /// @return `null` if the leader's copy cannot be opened
     private @Nullable View renew(RetryDeadline deadline) {
-        try {
-            // The renewal gives up a moment later than its reader, and knows the cause.
-            Uninterruptibles.getUninterruptibly(startRenewal(), deadline.remaining().plusNanos(deadline.timeoutNanos() / GRACE_PART));
-            return view;
-        } catch (TimeoutException e) {
-            throw deadline.unavailable("the search for its leader has not ended", e);
-        } catch (ExecutionException e) {
-            Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
-            throw new IllegalStateException(e);
+        while (true) {
+            Renewal joined = startRenewal(deadline);
+            try {
+                // The renewal gives up a moment later than its reader, and knows the cause.
+                Uninterruptibles.getUninterruptibly(joined.end, deadline.remaining().plusNanos(deadline.timeoutNanos() / GRACE_PART));
+                return view;
+            } catch (TimeoutException e) {
+                throw deadline.unavailable("the search for its leader has not ended", e);
+            } catch (ExecutionException e) {
+                // An earlier reader's timeout is not this one's.
+                if (!(e.getCause() instanceof LeaseException) || joined.deadline.equals(deadline) || deadline.isOver()) {
+                    Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
+                    throw new IllegalStateException(e);
+                }
+            }
         }
     }
 
-    private synchronized CompletableFuture<Void> startRenewal() {
+    /// Returns the renewal that is running, or starts one that lasts until `deadline`.
+    private synchronized Renewal startRenewal(RetryDeadline deadline) {
         client.requireOpen();
-        if (renewal == null || renewal.isDone()) {
-            renewal = CompletableFuture.runAsync(this::askLeader, Threads.upkeep("leasehold-authority")::start);
+        if (renewal == null || renewal.end.isDone()) {
+            renewal = new Renewal(deadline,
+                    CompletableFuture.runAsync(() -> askLeader(deadline), Threads.upkeep("leasehold-authority")::start));
         }
         return renewal;
     }
 
-    private void askLeader() {
-        RetryDeadline deadline = client.begin(what);
+    private void askLeader(RetryDeadline deadline) {
         long askedNanos;
         ClusterClient.Reply reply;
         NodeAnswer.Authority authority;
