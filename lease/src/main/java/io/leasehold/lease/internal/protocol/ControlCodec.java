@@ -2,10 +2,7 @@ package io.leasehold.lease.internal.protocol;
 
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.HeapKind;
-import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseMode;
-import io.leasehold.lease.NameEntry;
-import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -18,56 +15,38 @@ import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
-import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
 import io.leasehold.lease.internal.protocol.ControlMessage.AwaitMemory;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
-import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeginSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
-import io.leasehold.lease.internal.protocol.ControlMessage.ClientPage;
-import io.leasehold.lease.internal.protocol.ControlMessage.Count;
 import io.leasehold.lease.internal.protocol.ControlMessage.CountUnregistered;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
-import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.DropSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.EndSweep;
 import io.leasehold.lease.internal.protocol.ControlMessage.Enrol;
 import io.leasehold.lease.internal.protocol.ControlMessage.Exchange;
 import io.leasehold.lease.internal.protocol.ControlMessage.Extend;
-import io.leasehold.lease.internal.protocol.ControlMessage.Extended;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Forward;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Goodbye;
-import io.leasehold.lease.internal.protocol.ControlMessage.Granted;
-import io.leasehold.lease.internal.protocol.ControlMessage.GrantedAll;
-import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
-import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
-import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
 import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
 import io.leasehold.lease.internal.protocol.ControlMessage.KeyRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
-import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
-import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MemoryRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
-import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
-import io.leasehold.lease.internal.protocol.ControlMessage.Named;
-import io.leasehold.lease.internal.protocol.ControlMessage.Names;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
-import io.leasehold.lease.internal.protocol.ControlMessage.OtherGrant;
-import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
@@ -75,7 +54,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadWallClock;
-import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.RecallWriters;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relist;
@@ -83,26 +61,17 @@ import io.leasehold.lease.internal.protocol.ControlMessage.RemoveWriter;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Report;
-import io.leasehold.lease.internal.protocol.ControlMessage.Reported;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
-import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
-import io.leasehold.lease.internal.protocol.ControlMessage.SideKey;
-import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
-import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
-import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
-import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
-import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
 import io.leasehold.lease.internal.protocol.ControlMessage.WordChange;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import java.lang.foreign.MemorySegment;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
@@ -232,7 +201,7 @@ public final class ControlCodec {
         writer.u16(VERSION).u8(opcode(message)).u8(0).u32(0).u64(requestId);
         switch (message) {
             case ControlMessage.Request request -> writeRequest(request, writer);
-            case ControlMessage.Reply reply -> writeReply(reply, writer);
+            case ControlMessage.Reply reply -> ReplyCodec.write(reply, writer);
         }
         new MessageWriter(into, LENGTH_OFFSET).u32(writer.position());
         return writer.position();
@@ -256,7 +225,7 @@ public final class ControlCodec {
         if (length != from.byteSize()) {
             throw new MalformedMessageException("message says " + length + " bytes, but has " + from.byteSize());
         }
-        ControlMessage message = opcode < Opcode.FIRST_REPLY ? readRequest(opcode, reader) : readReply(opcode, reader);
+        ControlMessage message = opcode < Opcode.FIRST_REPLY ? readRequest(opcode, reader) : ReplyCodec.read(opcode, reader);
         reader.end();
         return new Frame(requestId, message);
     }
@@ -277,7 +246,7 @@ public final class ControlCodec {
             case KeyRequest request -> opcodeOfKeyRequest(request);
             case MemoryRequest request -> opcodeOfMemoryRequest(request);
             case AdminRequest request -> opcodeOfAdminRequest(request);
-            case ControlMessage.Reply reply -> opcode(reply);
+            case ControlMessage.Reply reply -> ReplyCodec.opcode(reply);
             case Hello _ -> Opcode.HELLO;
             case Activate _ -> Opcode.ACTIVATE;
             case MoreKeys _ -> Opcode.MORE_KEYS;
@@ -350,38 +319,6 @@ public final class ControlCodec {
             case Seal _ -> Opcode.SEAL;
             case Unseal _ -> Opcode.UNSEAL;
             case Forward _ -> Opcode.FORWARD;
-        };
-    }
-
-    private static int opcode(ControlMessage.Reply reply) {
-        return switch (reply) {
-            case RosterPage _ -> Opcode.ROSTER_PAGE;
-            case Standing _ -> Opcode.STANDING;
-            case Welcome _ -> Opcode.WELCOME;
-            case Keys _ -> Opcode.KEYS;
-            case Granted _ -> Opcode.GRANTED;
-            case Done _ -> Opcode.DONE;
-            case BeatReply _ -> Opcode.BEAT_REPLY;
-            case Allocated _ -> Opcode.ALLOCATED;
-            case Named _ -> Opcode.NAMED;
-            case Heap _ -> Opcode.HEAP;
-            case Unprotected _ -> Opcode.UNPROTECTED;
-            case Failed _ -> Opcode.FAILED;
-            case Reported _ -> Opcode.REPORTED;
-            case GrantedAll _ -> Opcode.GRANTED_ALL;
-            case Identified _ -> Opcode.IDENTIFIED;
-            case Notices _ -> Opcode.NOTICES;
-            case SweepBegun _ -> Opcode.SWEEP_BEGUN;
-            case Count _ -> Opcode.COUNT;
-            case Names _ -> Opcode.NAMES;
-            case ClientPage _ -> Opcode.CLIENT_PAGE;
-            case WallClock _ -> Opcode.WALL_CLOCK;
-            case HeapUse _ -> Opcode.HEAP_USE;
-            case PeerPage _ -> Opcode.PEER_PAGE;
-            case NameOwner _ -> Opcode.NAME_OWNER;
-            case LockLeased _ -> Opcode.LOCK_LEASED;
-            case SideKey _ -> Opcode.SIDE_KEY;
-            case Extended _ -> Opcode.EXTENDED;
         };
     }
 
@@ -504,102 +441,16 @@ public final class ControlCodec {
         return new Wish(in.u64(), in.u64(), in.u32(), in.oneOf(LeaseMode.values(), WireCode::of));
     }
 
-    private static void writeRanges(List<Range> ranges, int max, MessageWriter writer) {
+    static void writeRanges(List<Range> ranges, int max, MessageWriter writer) {
         writer.count(ranges.size(), max, "ranges");
         for (Range range : ranges) {
             writer.u64(range.offset()).u64(range.lengthBytes());
         }
     }
 
-    private static void writeIds(List<Long> ids, int max, String what, MessageWriter writer) {
+    static void writeIds(List<Long> ids, int max, String what, MessageWriter writer) {
         writer.count(ids.size(), max, what);
         ids.forEach(writer::u64);
-    }
-
-    private static void writeGranted(Granted granted, MessageWriter writer) {
-        writer.u64(granted.lease()).u64(granted.offset()).u64(granted.lengthBytes()).u32(granted.key()).u32(granted.generation())
-                .u32(granted.word()).u32(granted.era()).u64(granted.beginNanos()).u64(granted.unitNanos()).u32(granted.units())
-                .u64(granted.endNanos()).u64(granted.nodeNanos());
-    }
-
-    private static void writeReply(ControlMessage.Reply reply, MessageWriter writer) {
-        switch (reply) {
-            case Welcome welcome -> writer.u64(welcome.nodeEpoch()).u32(welcome.node()).u64(welcome.sessionTermNanos())
-                    .u64(welcome.maxTermNanos()).u64(welcome.dataAddress()).u64(welcome.dataBytes()).u64(welcome.wordRowAddress())
-                    .u32(welcome.words()).bool(welcome.unprotectedAllowed()).u8(WireCode.of(welcome.backing()))
-                    .u64(welcome.nodeNanos());
-            case Keys(int wordKey, int generation, int total, int from, List<LeaseKey> keys) -> {
-                writer.u32(wordKey).u32(generation).u32(total).u32(from).count(keys.size(), KEYS_MAX, "keys");
-                keys.forEach(key -> writer.u64(key.lease()).u32(key.key()));
-            }
-            case Granted granted -> writeGranted(granted, writer);
-            case Extended(List<Long> previous) -> writeIds(previous, WORDS_MAX, "words", writer);
-            case GrantedAll(Granted first, List<OtherGrant> others) -> {
-                writeGranted(first, writer);
-                writer.count(others.size(), GRANTS_MAX - 1, "leases");
-                for (OtherGrant other : others) {
-                    writer.u64(other.lease()).u32(other.key()).u32(other.word()).u32(other.era()).u64(other.beginNanos());
-                }
-            }
-            case Done() -> { }
-            case BeatReply(long client, long arrived, long left) -> writer.u64(client).u64(arrived).u64(left);
-            case Allocated(long offset, long bytes) -> writer.u64(offset).u64(bytes);
-            case Named(long offset, long bytes, boolean created) -> writer.u64(offset).u64(bytes).bool(created);
-            case Heap(long heap, long root, long bytes, boolean created) ->
-                writer.u64(heap).u64(root).u64(bytes).bool(created);
-            case Unprotected(int key) -> writer.u32(key);
-            case SideKey(int key) -> writer.u32(key);
-            case Failed(Reason reason, String detail) -> writer.u8(WireCode.of(reason)).text(detail, DETAIL_BYTES_MAX);
-            case Reported(NodeReport report) -> writeReport(report, writer);
-            case Identified(long allocation, Named named) -> writeReply(named, writer.u64(allocation));
-            case Notices(BeatReply beat, List<Long> recalled, List<Long> heaps) -> {
-                writeReply(beat, writer);
-                writeIds(recalled, NOTICES_MAX, "writers", writer);
-                writeIds(heaps, NOTICES_MAX, "heaps", writer);
-            }
-            case SweepBegun(long sweep, boolean hasGarbage, List<Range> sparse) ->
-                    writeRanges(sparse, RANGES_MAX, writer.u64(sweep).bool(hasGarbage));
-            case RosterPage(long digest, List<Listing> listings) -> RosterCodec.write(listings, writer.u64(digest));
-            case Standing standing -> RosterCodec.write(standing, writer);
-            case ClientPage page -> ClientsCodec.write(page.clients(), writer);
-            case WallClock(long millis) -> writer.u64(millis);
-            case PeerPage page -> RosterCodec.write(page.listings(),
-                    writer.bool(page.hasPeers()).u32(page.graceMillis()).bool(page.hasOwnNames()).bool(page.hasOwnLocks()));
-            case NameOwner(boolean isNode) -> writer.bool(isNode);
-            case LockLeased lock -> writeGranted(lock.granted(), writer.u64(lock.allocation()).u64(lock.token()).bool(lock.hasPeers()));
-            case HeapUse use -> HeapReportCodec.write(use.report(), writer);
-            case Count(int count) -> writer.u32(count);
-            case Names(List<NameEntry> entries, long next) -> {
-                writer.count(entries.size(), NAMES_MAX, "names");
-                entries.forEach(entry -> writer.bool(entry.kind() == Kind.HEAP).text(entry.name(), NAME_BYTES_MAX).u64(entry.bytes()));
-                writer.u64(next);
-            }
-        }
-    }
-
-    private static NameEntry readName(MessageReader in) throws MalformedMessageException {
-        return new NameEntry(in.bool() ? Kind.HEAP : Kind.NAMED, in.text(NAME_BYTES_MAX), in.u64());
-    }
-
-    private static void writeReport(NodeReport report, MessageWriter writer) {
-        writer.u32(report.node()).u64(report.epoch()).u64(report.uptimeNanos()).u8(WireCode.of(report.backing()));
-        NodeReport.Memory memory = report.memory();
-        writer.u64(memory.totalBytes()).u64(memory.sessionBytes()).u64(memory.namedBytes()).u64(memory.heapBytes())
-                .u64(memory.quarantinedBytes()).u64(memory.freeBytes());
-        NodeReport.InUse inUse = report.inUse();
-        writer.u32(inUse.sessions()).u32(inUse.sessionsMax()).u32(inUse.leases()).u32(inUse.leasesMax()).u32(inUse.keys())
-                .u32(inUse.ranges());
-        NodeReport.Activity activity = report.activity();
-        writer.u64(activity.sessionsBegun()).u64(activity.sessionsSilent()).u64(activity.grants()).u64(activity.extensions())
-                .u64(activity.expiries()).u64(activity.ends()).u64(activity.conflicts()).u64(activity.refusals())
-                .u64(activity.recoveries());
-    }
-
-    private static NodeReport readReport(MessageReader in) throws MalformedMessageException {
-        return new NodeReport(in.u32(), in.u64(), in.u64(), in.oneOf(LeaseBacking.values(), WireCode::of),
-                new NodeReport.Memory(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64()),
-                new NodeReport.InUse(in.u32(), in.u32(), in.u32(), in.u32(), in.u32(), in.u32()),
-                new NodeReport.Activity(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64()));
     }
 
     private static ControlMessage readRequest(int opcode, MessageReader in) throws MalformedMessageException {
@@ -671,158 +522,16 @@ public final class ControlCodec {
                 in.bool());
     }
 
-    private static List<Range> readRanges(int max, MessageReader in) throws MalformedMessageException {
+    static List<Range> readRanges(int max, MessageReader in) throws MalformedMessageException {
         return in.list(max, "ranges", range -> new Range(range.u64(), range.u64()));
     }
 
-    private static List<Long> readIds(int max, String what, MessageReader in) throws MalformedMessageException {
+    static List<Long> readIds(int max, String what, MessageReader in) throws MalformedMessageException {
         return in.list(max, what, MessageReader::u64);
     }
 
-    private static Granted readGranted(MessageReader in) throws MalformedMessageException {
-        return new Granted(in.u64(), in.u64(), in.u64(), in.u32(), in.u32(), in.u32(), in.u32(), in.u64(), in.u64(), in.u32(),
-                in.u64(), in.u64());
-    }
-
-    private static ControlMessage readReply(int opcode, MessageReader in) throws MalformedMessageException {
-        return switch (opcode) {
-            case Opcode.WELCOME -> new Welcome(in.u64(), in.u32(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u32(),
-                    in.bool(), in.oneOf(LeaseBacking.values(), WireCode::of), in.u64());
-            case Opcode.KEYS -> new Keys(in.u32(), in.u32(), in.u32(), in.u32(),
-                    in.list(KEYS_MAX, "keys", key -> new LeaseKey(key.u64(), key.u32())));
-            case Opcode.GRANTED -> readGranted(in);
-            case Opcode.GRANTED_ALL -> {
-                Granted first = readGranted(in);
-                int count = in.count(GRANTS_MAX - 1, "leases");
-                List<OtherGrant> others = new ArrayList<>(count);
-                for (int i = 0; i < count; i++) {
-                    others.add(new OtherGrant(in.u64(), in.u32(), in.u32(), in.u32(), in.u64()));
-                }
-                yield new GrantedAll(first, others);
-            }
-            case Opcode.DONE -> new Done();
-            case Opcode.BEAT_REPLY -> new BeatReply(in.u64(), in.u64(), in.u64());
-            case Opcode.ALLOCATED -> new Allocated(in.u64(), in.u64());
-            case Opcode.NAMED -> new Named(in.u64(), in.u64(), in.bool());
-            case Opcode.HEAP -> new Heap(in.u64(), in.u64(), in.u64(), in.bool());
-            case Opcode.UNPROTECTED -> new Unprotected(in.u32());
-            case Opcode.FAILED -> new Failed(in.oneOf(Reason.values(), WireCode::of), in.text(DETAIL_BYTES_MAX));
-            case Opcode.REPORTED -> new Reported(readReport(in));
-            case Opcode.IDENTIFIED -> new Identified(in.u64(), (Named) readReply(Opcode.NAMED, in));
-            case Opcode.NOTICES -> new Notices((BeatReply) readReply(Opcode.BEAT_REPLY, in), readIds(NOTICES_MAX, "writers", in),
-                    readIds(NOTICES_MAX, "heaps", in));
-            case Opcode.SWEEP_BEGUN -> new SweepBegun(in.u64(), in.bool(), readRanges(RANGES_MAX, in));
-            case Opcode.NAMES -> new Names(in.list(NAMES_MAX, "names", ControlCodec::readName), in.u64());
-            case Opcode.ROSTER_PAGE -> new RosterPage(in.u64(), RosterCodec.read(in));
-            case Opcode.STANDING -> RosterCodec.readStanding(in);
-            case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
-            case Opcode.SIDE_KEY -> new SideKey(in.u32());
-            case Opcode.EXTENDED -> new Extended(readIds(WORDS_MAX, "words", in));
-            case Opcode.WALL_CLOCK -> new WallClock(in.u64());
-            case Opcode.PEER_PAGE -> new PeerPage(in.bool(), in.u32(), in.bool(), in.bool(), RosterCodec.read(in));
-            case Opcode.NAME_OWNER -> new NameOwner(in.bool());
-            case Opcode.LOCK_LEASED -> new LockLeased(in.u64(), in.u64(), in.bool(), readGranted(in));
-            case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
-            case Opcode.COUNT -> new Count(in.u32());
-            default -> unknown(opcode);
-        };
-    }
-
     /// As the last arm of a switch, this gives its result the interface's type. With that of `Record` the verifier would load every arm.
-    private static ControlMessage unknown(int opcode) throws MalformedMessageException {
+    static ControlMessage unknown(int opcode) throws MalformedMessageException {
         throw new MalformedMessageException("unknown opcode " + opcode);
-    }
-
-    /// The table above.
-    static final class Opcode {
-        static final int HELLO = 1;
-        static final int ACTIVATE = 2;
-        static final int MORE_KEYS = 3;
-        static final int ACQUIRE = 4;
-        static final int RELINQUISH = 5;
-        static final int BEAT = 6;
-        static final int ALLOCATE = 7;
-        static final int FREE = 8;
-        static final int OPEN_NAMED = 9;
-        static final int FREE_NAMED = 10;
-        static final int OPEN_HEAP = 11;
-        static final int ALLOCATE_EXTENT = 12;
-        static final int RETIRE = 13;
-        static final int DESTROY_HEAP = 14;
-        static final int UNPROTECT = 15;
-        static final int GOODBYE = 16;
-        static final int RENAME_NAMED = 17;
-        static final int REPORT = 18;
-        static final int ACQUIRE_ALL = 19;
-        static final int ACQUIRE_IN = 20;
-        static final int IDENTIFY = 21;
-        static final int REPLACE_NAMED = 22;
-        static final int DESTROY_HEAP_BY_ID = 23;
-        static final int POLL_NOTICES = 24;
-        static final int ADD_WRITER = 25;
-        static final int REMOVE_WRITER = 26;
-        static final int ALLOCATE_AS = 27;
-        static final int RETIRE_AS = 28;
-        static final int COUNT_UNREGISTERED = 29;
-        static final int BEGIN_SWEEP = 30;
-        static final int RECALL_WRITERS = 31;
-        static final int MARK_LIVE = 32;
-        static final int END_SWEEP = 33;
-        static final int LIST_NAMES = 34;
-        static final int ALLOCATE_POOLED = 35;
-        static final int ALLOCATE_LEASED = 36;
-        static final int UPGRADE = 37;
-        static final int EXCHANGE = 38;
-        static final int READ_ROSTER = 39;
-        static final int WRITE_ROSTER = 40;
-        static final int SEAL = 41;
-        static final int UNSEAL = 42;
-        static final int FORWARD = 43;
-        static final int LIST_CLIENTS = 44;
-        static final int READ_WALL_CLOCK = 45;
-        static final int READ_STANDING = 46;
-        static final int ENROL = 47;
-        static final int RELIST = 48;
-        static final int READ_HEAP_USE = 49;
-        static final int OPEN_SIDE = 50;
-        static final int DROP_SIDE = 51;
-        static final int READ_PEERS = 52;
-        static final int INTRODUCE = 53;
-        static final int CLAIM_NAME = 54;
-        static final int LEASE_LOCK = 55;
-        static final int AWAIT_MEMORY = 56;
-        static final int EXTEND = 57;
-
-        static final int FIRST_REPLY = 128;
-        static final int WELCOME = 129;
-        static final int KEYS = 130;
-        static final int GRANTED = 131;
-        static final int DONE = 132;
-        static final int BEAT_REPLY = 133;
-        static final int ALLOCATED = 134;
-        static final int NAMED = 135;
-        static final int HEAP = 136;
-        static final int UNPROTECTED = 137;
-        static final int FAILED = 138;
-        static final int REPORTED = 139;
-        static final int GRANTED_ALL = 140;
-        static final int IDENTIFIED = 141;
-        static final int NOTICES = 142;
-        static final int SWEEP_BEGUN = 143;
-        static final int COUNT = 144;
-        static final int NAMES = 145;
-        static final int ROSTER_PAGE = 146;
-        static final int CLIENT_PAGE = 147;
-        static final int WALL_CLOCK = 148;
-        static final int STANDING = 149;
-        static final int HEAP_USE = 150;
-        static final int SIDE_KEY = 151;
-        static final int PEER_PAGE = 152;
-        static final int NAME_OWNER = 153;
-        static final int LOCK_LEASED = 154;
-        static final int EXTENDED = 155;
-
-        private Opcode() {
-        }
     }
 }

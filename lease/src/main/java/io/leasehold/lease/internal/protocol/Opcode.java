@@ -1,0 +1,94 @@
+package io.leasehold.lease.internal.protocol;
+
+/// The opcodes in the table of [ControlCodec].
+final class Opcode {
+    static final int HELLO = 1;
+    static final int ACTIVATE = 2;
+    static final int MORE_KEYS = 3;
+    static final int ACQUIRE = 4;
+    static final int RELINQUISH = 5;
+    static final int BEAT = 6;
+    static final int ALLOCATE = 7;
+    static final int FREE = 8;
+    static final int OPEN_NAMED = 9;
+    static final int FREE_NAMED = 10;
+    static final int OPEN_HEAP = 11;
+    static final int ALLOCATE_EXTENT = 12;
+    static final int RETIRE = 13;
+    static final int DESTROY_HEAP = 14;
+    static final int UNPROTECT = 15;
+    static final int GOODBYE = 16;
+    static final int RENAME_NAMED = 17;
+    static final int REPORT = 18;
+    static final int ACQUIRE_ALL = 19;
+    static final int ACQUIRE_IN = 20;
+    static final int IDENTIFY = 21;
+    static final int REPLACE_NAMED = 22;
+    static final int DESTROY_HEAP_BY_ID = 23;
+    static final int POLL_NOTICES = 24;
+    static final int ADD_WRITER = 25;
+    static final int REMOVE_WRITER = 26;
+    static final int ALLOCATE_AS = 27;
+    static final int RETIRE_AS = 28;
+    static final int COUNT_UNREGISTERED = 29;
+    static final int BEGIN_SWEEP = 30;
+    static final int RECALL_WRITERS = 31;
+    static final int MARK_LIVE = 32;
+    static final int END_SWEEP = 33;
+    static final int LIST_NAMES = 34;
+    static final int ALLOCATE_POOLED = 35;
+    static final int ALLOCATE_LEASED = 36;
+    static final int UPGRADE = 37;
+    static final int EXCHANGE = 38;
+    static final int READ_ROSTER = 39;
+    static final int WRITE_ROSTER = 40;
+    static final int SEAL = 41;
+    static final int UNSEAL = 42;
+    static final int FORWARD = 43;
+    static final int LIST_CLIENTS = 44;
+    static final int READ_WALL_CLOCK = 45;
+    static final int READ_STANDING = 46;
+    static final int ENROL = 47;
+    static final int RELIST = 48;
+    static final int READ_HEAP_USE = 49;
+    static final int OPEN_SIDE = 50;
+    static final int DROP_SIDE = 51;
+    static final int READ_PEERS = 52;
+    static final int INTRODUCE = 53;
+    static final int CLAIM_NAME = 54;
+    static final int LEASE_LOCK = 55;
+    static final int AWAIT_MEMORY = 56;
+    static final int EXTEND = 57;
+
+    static final int FIRST_REPLY = 128;
+    static final int WELCOME = 129;
+    static final int KEYS = 130;
+    static final int GRANTED = 131;
+    static final int DONE = 132;
+    static final int BEAT_REPLY = 133;
+    static final int ALLOCATED = 134;
+    static final int NAMED = 135;
+    static final int HEAP = 136;
+    static final int UNPROTECTED = 137;
+    static final int FAILED = 138;
+    static final int REPORTED = 139;
+    static final int GRANTED_ALL = 140;
+    static final int IDENTIFIED = 141;
+    static final int NOTICES = 142;
+    static final int SWEEP_BEGUN = 143;
+    static final int COUNT = 144;
+    static final int NAMES = 145;
+    static final int ROSTER_PAGE = 146;
+    static final int CLIENT_PAGE = 147;
+    static final int WALL_CLOCK = 148;
+    static final int STANDING = 149;
+    static final int HEAP_USE = 150;
+    static final int SIDE_KEY = 151;
+    static final int PEER_PAGE = 152;
+    static final int NAME_OWNER = 153;
+    static final int LOCK_LEASED = 154;
+    static final int EXTENDED = 155;
+
+    private Opcode() {
+    }
+}
