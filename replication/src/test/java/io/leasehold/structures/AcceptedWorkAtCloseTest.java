@@ -147,6 +147,24 @@ final class AcceptedWorkAtCloseTest {
     }
 
     @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // That is what the program does.
+    void anImportersCloseReportsEarlierFailures_unlessItHasAskedForThem() {
+        var map = map(client);
+        var importer = map.async().waitingForRoom();
+        importer.compute(1, (_, _) -> Integer.parseInt("ignored"));
+        importer.set(2, null);
+        var handled = importer.compute(1, (_, _) -> Integer.parseInt("handled")).exceptionally(_ -> 0);
+        var joinedLate = importer.compute(1, (_, _) -> Integer.parseInt("joined"));
+        map.async().compute(1, (_, _) -> Integer.parseInt("of no importer"));
+        importer.set(1, 1).join();
+        handled.join();
+        Await.until(TestCluster.LONG, "it has failed", joinedLate::isDone);
+        assertThatThrownBy(joinedLate::join).hasCauseInstanceOf(NumberFormatException.class);
+        assertThatExceptionOfType(OutcomeUnknownException.class).isThrownBy(client::close)
+                .withMessageContainingAll("2 of its asynchronous", "0 may have taken effect");
+    }
+
+    @Test
     void whatATargetRefusesIsStillInTheQueue() {
         var queue = queue(observer).capacity(100).open();
         queue.addAll(numbers(100));

@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static io.leasehold.structures.internal.client.async.AcceptedWork.issuing;
 
+import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.client.map.async.MapPipeline;
 import io.leasehold.structures.internal.client.map.change.Change;
@@ -44,39 +45,57 @@ public final class AsyncRemoteHashMap<K, V> {
     private final RemoteHashMap<K, V> map;
     private final Codec<V> values;
     private final Supplier<MapPipeline<K, V>> pipeline;
+    private final AcceptedWork work;
     private final boolean waits;
 
-    AsyncRemoteHashMap(RemoteHashMap<K, V> map, Codec<V> values, Supplier<MapPipeline<K, V>> pipeline, boolean waits) {
+    AsyncRemoteHashMap(RemoteHashMap<K, V> map, Codec<V> values, Supplier<MapPipeline<K, V>> pipeline, AcceptedWork work, boolean waits) {
         this.map = map;
         this.values = values;
         this.pipeline = pipeline;
+        this.work = work;
         this.waits = waits;
     }
 
     /// The same operations, in the same order, for an importer: a method blocks while 4 MiB of the handle's are pending, and is never
     /// refused for lack of room. An interrupt ends that wait, and the future fails without effect.
+    ///
+    /// An importer may drop its futures. [RemoteHashMap#close()] throws if such a write has failed at any time, unless the program has
+    /// joined its future or added a stage to it.
     public AsyncRemoteHashMap<K, V> waitingForRoom() {
-        return new AsyncRemoteHashMap<>(map, values, pipeline, true);
+        return new AsyncRemoteHashMap<>(map, values, pipeline, work, true);
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> change(K key, Supplier<Change<V>> change, Function<Change<V>, T> result) {
-        return issuing(() -> pipeline.get().change(Objects.requireNonNull(key, "key"), change.get(), result, waits));
+        return writing(changing(key, change, result));
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> read(K key, Supplier<Change<V>> change, Function<Change<V>, T> result) {
+        return issuing(changing(key, change, result));
+    }
+
+    private <T extends @Nullable Object> Supplier<CompletableFuture<T>> changing(K key, Supplier<Change<V>> change,
+            Function<Change<V>, T> result) {
+        return () -> pipeline.get().change(Objects.requireNonNull(key, "key"), change.get(), result, waits);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> writing(Supplier<CompletableFuture<T>> issue) {
+        return work.issuingWrite(issue, waits);
     }
 
     private CompletableFuture<@Nullable V> remap(String name, K key, @Nullable V argument, Object given,
             UnaryOperator<@Nullable V> function) {
-        return issuing(() -> {
+        return writing(() -> {
             Objects.requireNonNull(given, "function");
             return pipeline.get().remap(name, Objects.requireNonNull(key, "key"), argument, function, waits);
         });
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> alone(K key, List<V> arguments, Supplier<T> step) {
-        return issuing(() -> pipeline.get().alone(Kind.WRITE, Collections.singleton(key), arguments, step, waits));
+        return writing(() -> pipeline.get().alone(Kind.WRITE, Collections.singleton(key), arguments, step, waits));
     }
 
     private CompletableFuture<@Nullable Void> putAllBy(Map<? extends K, ? extends V> entries, Runnable step) {
-        return issuing(() -> pipeline.get().<@Nullable Void>alone(Kind.WRITE, entries.keySet(), entries.values(), () -> {
+        return writing(() -> pipeline.get().<@Nullable Void>alone(Kind.WRITE, entries.keySet(), entries.values(), () -> {
             step.run();
             return null;
         }, waits));
@@ -93,12 +112,12 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#get(Object)].
     public CompletableFuture<@Nullable V> get(K key) {
-        return change(key, () -> Change.get(values), Change::takePrevious);
+        return read(key, () -> Change.get(values), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#containsKey(Object)].
     public CompletableFuture<Boolean> containsKey(K key) {
-        return change(key, () -> Change.contains(values), Change::wasPresent);
+        return read(key, () -> Change.contains(values), Change::wasPresent);
     }
 
     /// See [RemoteHashMap#put(Object, Object)].
@@ -187,7 +206,7 @@ public final class AsyncRemoteHashMap<K, V> {
     /// See [RemoteHashMap#merge(Object, Object, BiFunction)].
     public CompletableFuture<@Nullable V> merge(K key, V value,
             BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
-        return issuing(() -> remap("merge", key, value(value), function, found -> found == null ? value : function.apply(found, value)));
+        return writing(() -> remap("merge", key, value(value), function, found -> found == null ? value : function.apply(found, value)));
     }
 
     /// See [RemoteHashMap#getAll(Collection)].
@@ -207,7 +226,7 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#removeAll(Collection)].
     public CompletableFuture<Long> removeAll(Collection<? extends K> keys) {
-        return issuing(() -> pipeline.get().alone(Kind.WRITE, keys, List.of(), () -> map.removeAll(keys), waits));
+        return writing(() -> pipeline.get().alone(Kind.WRITE, keys, List.of(), () -> map.removeAll(keys), waits));
     }
 
     /// See [RemoteHashMap#mappingCount()].

@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static io.leasehold.structures.internal.client.async.AcceptedWork.issuing;
 
+import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.queue.async.QueuePipeline;
 import io.leasehold.structures.internal.retry.Durations;
 import java.time.Duration;
@@ -32,17 +33,19 @@ import org.jspecify.annotations.Nullable;
 public final class AsyncRemoteQueue<E> {
     private final RemoteQueue<E> queue;
     private final QueuePipeline<E> pipeline;
+    private final AcceptedWork work;
     private final boolean waits;
 
-    AsyncRemoteQueue(RemoteQueue<E> queue, QueuePipeline<E> pipeline, boolean waits) {
+    AsyncRemoteQueue(RemoteQueue<E> queue, QueuePipeline<E> pipeline, AcceptedWork work, boolean waits) {
         this.queue = queue;
         this.pipeline = pipeline;
+        this.work = work;
         this.waits = waits;
     }
 
     /// See [AsyncRemoteHashMap#waitingForRoom()]. That room is the handle's, and not the queue's.
     public AsyncRemoteQueue<E> waitingForRoom() {
-        return new AsyncRemoteQueue<>(queue, pipeline, true);
+        return new AsyncRemoteQueue<>(queue, pipeline, work, true);
     }
 
     /// As [RemoteQueue#offer(Object)].
@@ -58,13 +61,13 @@ public final class AsyncRemoteQueue<E> {
     /// As [RemoteQueue#offer(Object, long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<Boolean> offer(E element, Duration timeout) {
         long nanos = Durations.nanos(timeout);
-        return issuing(() -> pipeline.offer(Objects.requireNonNull(element, "a queue takes no null"), nanos, waits));
+        return work.issuingWrite(() -> pipeline.offer(Objects.requireNonNull(element, "a queue takes no null"), nanos, waits), waits);
     }
 
     /// As [RemoteQueue#addAll(Collection)].
     public CompletableFuture<Boolean> addAll(Collection<? extends E> elements) {
         List<E> copy = List.copyOf(elements);
-        return issuing(() -> pipeline.addAll(copy, waits));
+        return work.issuingWrite(() -> pipeline.addAll(copy, waits), waits);
     }
 
     /// As [RemoteQueue#poll()].

@@ -140,7 +140,8 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
         keySet = new KeySetView<>(this, stored);
         valuesView = new ValuesView<>(this, stored);
         entrySet = new EntrySetView<>(this, stored);
-        async = new AsyncRemoteHashMap<>(this, values, Suppliers.memoize(() -> new MapPipeline<>(work, this::store, hotKeys)), false);
+        async = new AsyncRemoteHashMap<>(this, values, Suppliers.memoize(() -> new MapPipeline<>(work, this::store, hotKeys)), work,
+                false);
     }
 
     /// Opens the map `name`, making it if there is none, with the default options.
@@ -489,7 +490,8 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     /// Closes this handle: gives back leases and unused memory. The map stays. It first waits up to the timeout for the operations that are
     /// pending or in flight.
     ///
-    /// @throws io.leasehold.lease.OutcomeUnknownException with the number of the asynchronous writes that were not finished
+    /// @throws io.leasehold.lease.OutcomeUnknownException with the number of the asynchronous writes that were not finished, and of
+    ///     [an importer's][AsyncRemoteHashMap#waitingForRoom()] that have failed unnoticed
     @Override
     public void close() {
         try {

@@ -112,7 +112,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         search = new QueueSearch<>(store, returned, codec);
         work = new AcceptedWork("queue '" + name + "'", limit, store.pacing(), HeapShare.OF_PROCESS);
         async = Suppliers.memoize(() -> new AsyncRemoteQueue<>(this, new QueuePipeline<>(work,
-                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true))), false));
+                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true))), work, false));
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.

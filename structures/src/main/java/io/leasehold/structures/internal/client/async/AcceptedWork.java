@@ -36,6 +36,7 @@ public final class AcceptedWork {
     /// The timer keeps a handle for no longer after its last operation, and closing waits no longer for callbacks.
     private static final long WATCH_NANOS = 1_000_000_000;
     private static final int WATCHES_PER_TIMEOUT = 4;
+    private static final System.Logger LOG = System.getLogger(AcceptedWork.class.getName());
     private static final Workers SENDERS = Workers.overflowing(Threads.WORKERS_MAX, false);
 
     private final String name;
@@ -44,6 +45,10 @@ public final class AcceptedWork {
     private final Pacing pacing;
     private final LongSupplier clock;
     private final HeapShare share;
+    /// The writes that make the close throw: those that fail during it, and an importer's that nobody has asked for.
+    private final FailedWrites lost = new FailedWrites();
+    /// The other failed writes that nobody has asked for. Released programs rely on a close that returns after those.
+    private final FailedWrites ignored = new FailedWrites();
 
     // Guarded by this.
     private @Nullable AsyncOperation<?> oldest;
@@ -58,10 +63,6 @@ public final class AcceptedWork {
     /// Whether the close is done with waiting for operations.
     private boolean hasWaited;
     private Runnable onClose = () -> { };
-    // The writes that have failed since the close began.
-    private int failedWrites;
-    private int doubtfulWrites;
-    private @Nullable Throwable firstFailure;
 
     /// @param name the structure's, for messages
     public AcceptedWork(String name, TimeLimit timeout, Pacing pacing, HeapShare share) {
@@ -87,6 +88,25 @@ public final class AcceptedWork {
         }
     }
 
+    /// As [#issuing], for a write. The close reports one that was refused like one that has failed later.
+    public <T extends @Nullable Object> CompletableFuture<T> issuingWrite(Supplier<CompletableFuture<T>> issue, boolean waitsForRoom) {
+        try {
+            return issue.get();
+        } catch (RuntimeException e) {
+            AsyncOperation<T> refused = new AsyncOperation<>(Kind.WRITE, 0);
+            refused.isOfImporter = waitsForRoom;
+            refuse(refused, e);
+            return refused.future;
+        }
+    }
+
+    private void refuse(AsyncOperation<?> operation, RuntimeException refusal) {
+        if (operation.writes() && !isClosed()) {
+            (operation.isOfImporter ? lost : ignored).addUnlessAsked(operation.future, refusal);
+        }
+        operation.future.fail(refusal);
+    }
+
     public long nowNanos() {
         return clock.getAsLong();
     }
@@ -107,12 +127,13 @@ public final class AcceptedWork {
 
     /// Accepts an operation, or fails its future. The caller has the monitor, which a wait for room releases meanwhile.
     public boolean admit(AsyncOperation<?> operation, boolean waitsForRoom) {
+        operation.isOfImporter = waitsForRoom;
         RuntimeException refusal = waitsForRoom ? awaitRoom(operation) : null;
         if (refusal == null && (isClosed || !hasRoomFor(operation))) {
             refusal = isClosed ? closed() : full();
         }
         if (refusal != null) {
-            operation.future.fail(refusal);
+            refuse(operation, refusal);
             return false;
         }
         operation.acceptedNanos = clock.getAsLong();
@@ -216,10 +237,11 @@ public final class AcceptedWork {
     }
 
     private void handOver(AsyncOperation<?> operation, Completions completions) {
-        if (isClosed && operation.writes() && operation.failure() != null) {
-            failedWrites++;
-            doubtfulWrites += operation.isInDoubt() ? 1 : 0;
-            firstFailure = firstFailure != null ? firstFailure : operation.failure();
+        Throwable failure = operation.writes() ? operation.failure() : null;
+        if (failure != null && isClosed) {
+            lost.add(failure);
+        } else if (failure != null) {
+            (operation.isOfImporter ? lost : ignored).addUnlessAsked(operation.future, failure);
         }
         operation.isHandedOver = true;
         deliveries += completions.isEmpty() ? 1 : 0;
@@ -256,7 +278,7 @@ public final class AcceptedWork {
 
     /// Accepts no more, and waits up to the handle's timeout for what it has accepted. It then gives the callbacks a second.
     ///
-    /// @throws OutcomeUnknownException if writes have failed meanwhile, or have not ended
+    /// @throws OutcomeUnknownException if writes have failed meanwhile or not ended, or if nobody has asked for an importer's failure
     public synchronized void close() {
         if (isClosed) {
             // This caller must not close the store under the other.
@@ -272,17 +294,19 @@ public final class AcceptedWork {
         Completions completions = newCompletions();
         for (AsyncOperation<?> next = oldest; next != null; next = next.newer) {
             failUnbegun(next, this::closed, completions);
-            int unfinished = next.writes() && !next.isHandedOver && !next.future.isCancelled() ? 1 : 0;
-            failedWrites += unfinished;
-            doubtfulWrites += unfinished;
+            if (next.writes() && !next.isHandedOver && !next.future.isCancelled()) {
+                lost.addUnfinished();
+            }
         }
-        int failed = failedWrites;
-        int doubtful = doubtfulWrites;
+        OutcomeUnknownException loss = lost.report(name);
         completions.start();
         await(() -> deliveries == 0, WATCH_NANOS);
-        if (failed > 0) {
-            throw OutcomeUnknownException.of(name + " is closed, but " + failed + " of its asynchronous writes were not finished, of which "
-                    + doubtful + " may have taken effect; their futures tell which", firstFailure);
+        OutcomeUnknownException unheard = ignored.report(name);
+        if (unheard != null) {
+            LOG.log(System.Logger.Level.WARNING, "the program has not asked for the outcome of writes that have failed", unheard);
+        }
+        if (loss != null) {
+            throw loss;
         }
     }
 

@@ -29,6 +29,7 @@ public final class AsyncOperation<T extends @Nullable Object> {
     @Nullable AsyncOperation<?> newer;
     boolean isPending;
     boolean isHandedOver;
+    boolean isOfImporter;
 
     /// What an operation does to its structure.
     public enum Kind {

@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,8 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
     /// Applies the first outcome that a caller asked for.
     private @Nullable BooleanSupplier withdrawal;
     private boolean isWithdrawn;
+    private boolean isAsked;
+    private @Nullable Runnable onAsked;
 
     /// @param polls whether an attempt may end without effect and be repeated
     OperationFuture(Kind kind, boolean polls) {
@@ -107,6 +110,62 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
             }
         }
         return outcome.getAsBoolean();
+    }
+
+    /// Runs `action` once the program has waited for the outcome, looked at a failure or added a stage, which it may have done already.
+    void whenAsked(Runnable action) {
+        synchronized (lock) {
+            if (!isAsked && getNumberOfDependents() == 0 && !isDone()) {
+                onAsked = action;
+                return;
+            }
+        }
+        action.run();
+    }
+
+    private void noteAsked() {
+        if (isDone() && !isCompletedExceptionally()) {
+            return;
+        }
+        Runnable action;
+        synchronized (lock) {
+            isAsked = true;
+            action = onAsked;
+            onAsked = null;
+        }
+        if (action != null) {
+            action.run();
+        }
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        noteAsked();
+        return super.newIncompleteFuture();
+    }
+
+    @Override
+    public T join() {
+        noteAsked();
+        return super.join();
+    }
+
+    @Override
+    public T get() throws InterruptedException, ExecutionException {
+        noteAsked();
+        return super.get();
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        noteAsked();
+        return super.get(timeout, unit);
+    }
+
+    @Override
+    public Throwable exceptionNow() {
+        noteAsked();
+        return super.exceptionNow();
     }
 
     boolean isInFlight() {
