@@ -1,7 +1,6 @@
 package io.leasehold.lease.internal.protocol;
 
 import io.leasehold.lease.LeaseMode;
-import io.leasehold.lease.internal.protocol.ControlCodec.Opcode;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;

@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.protocol;
 
-import io.leasehold.lease.internal.protocol.ControlCodec.Opcode;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
