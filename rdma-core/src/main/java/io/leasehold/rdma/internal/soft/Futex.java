@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
+import io.leasehold.rdma.internal.CLibrary;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// What one key index opens now, and how many accesses through it are under way.
 ///
 /// ```
-///  63       41 40 39     32 31               0
-/// +-----------+---+---------+------------------+
-/// |     0     | v | variant |      users       |      v: valid
-/// +-----------+---+---------+------------------+
+///  63   42 41  40 39     32 31               0
+/// +-------+---+---+---------+------------------+
+/// |   0   | p | v | variant |      users       |      p: paused, v: valid
+/// +-------+---+---+---------+------------------+
 /// ```
 ///
 /// All protection hangs on this one word. An access [enters][#enter] by a compare-and-set that demands `valid` and the key's
@@ -26,6 +26,7 @@ final class KeyEntry {
     private static final long USERS = 0xffff_ffffL;
     private static final int VARIANT_SHIFT = 32;
     private static final long VALID = 1L << 40;
+    private static final long PAUSED = 1L << 41;
     private static final VarHandle STATE =
             ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "state", VarHandle.class, KeyEntry.class, long.class);
 
@@ -114,6 +115,35 @@ final class KeyEntry {
     /// Whether `key` is in force now. What a caller who is not inside concludes from that may be wrong by the time it is told.
     boolean isInForce(int key) {
         return (state & ~USERS) == (VALID | (long) (key & RemoteKey.VARIANT_MASK) << VARIANT_SHIFT);
+    }
+
+    /// Keeps everybody from entering until [#resume], if it lets a peer change any of a range. Nobody may publish it meanwhile.
+    boolean pauseIfWriting(long address, long lengthBytes) {
+        boolean writes = (state & (VALID | USERS)) != 0 && base < address + lengthBytes && address < base + length
+                && (AccessFlag.REMOTE_WRITE.in(access) || AccessFlag.REMOTE_ATOMIC.in(access));
+        if (writes) {
+            STATE.getAndBitwiseOr(this, PAUSED);
+        }
+        return writes;
+    }
+
+    void resume() {
+        STATE.getAndBitwiseAnd(this, ~PAUSED);
+    }
+
+    /// Whether `key` is in force, or will be when a pause has ended.
+    boolean isValid(int key) {
+        return (state & ~(USERS | PAUSED)) == (VALID | (long) (key & RemoteKey.VARIANT_MASK) << VARIANT_SHIFT);
+    }
+
+    /// As [#enter], but it waits out a pause. The caller must be inside no entry that may be paused.
+    boolean enterAfterPause(int key) {
+        for (Backoff backoff = new Backoff(); isValid(key); backoff.pause()) {
+            if (enter(key)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void leave() {

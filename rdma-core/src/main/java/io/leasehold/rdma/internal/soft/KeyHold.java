@@ -43,7 +43,14 @@ final class KeyHold {
             known[place] = wanted;
         }
         if (!entry.enter(wanted)) {
-            return null;
+            if (!entry.isValid(wanted)) {
+                return null;
+            }
+            // Whoever has paused it may be waiting for another that is held here.
+            leave();
+            if (!entry.enterAfterPause(wanted)) {
+                return null;
+            }
         }
         inside[place / Long.SIZE] |= 1L << place;
         return entry;

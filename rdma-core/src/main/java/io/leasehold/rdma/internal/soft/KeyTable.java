@@ -4,6 +4,7 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.RemoteKey;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -77,6 +78,18 @@ final class KeyTable {
     synchronized List<SoftMemoryWindow> windows() {
         return IntStream.range(0, slots).mapToObj(slot -> Objects.requireNonNull(find(slot * multiplier + offset << 8)).window())
                 .filter(Objects::nonNull).toList();
+    }
+
+    /// Pauses the entries that let peers change any of a range, and returns them.
+    synchronized List<KeyEntry> pauseWriting(long address, long lengthBytes) {
+        List<KeyEntry> paused = new ArrayList<>();
+        for (int slot = 0; slot < slots; slot++) {
+            KeyEntry entry = Objects.requireNonNull(find(slot * multiplier + offset << 8));
+            if (entry.pauseIfWriting(address, lengthBytes)) {
+                paused.add(entry);
+            }
+        }
+        return paused;
     }
 
     /// Takes back an entry that is invalid and idle.

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
+import io.leasehold.rdma.internal.CLibrary;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;

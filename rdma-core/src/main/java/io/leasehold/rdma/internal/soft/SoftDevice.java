@@ -490,6 +490,17 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
         return Calloc.allocate(bytes, arena);
     }
 
+    @Override
+    public void pauseWrites(MemorySegment range, Runnable action) {
+        List<KeyEntry> paused = keys.pauseWriting(range.address(), range.byteSize());
+        try {
+            paused.forEach(KeyEntry::awaitIdle);
+            action.run();
+        } finally {
+            paused.forEach(KeyEntry::resume);
+        }
+    }
+
     SharedThreads sharedThreads() {
         return sharedThreads;
     }

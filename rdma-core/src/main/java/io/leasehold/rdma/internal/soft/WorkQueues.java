@@ -252,7 +252,7 @@ public final class WorkQueues {
     /// Enters the entry of a local range, or answers `null` if it may not be touched so.
     @Nullable KeyEntry enterLocal(int key, long address, int length, boolean write) {
         KeyEntry entry = device.keys().find(key);
-        if (entry == null || !entry.enter(key)) {
+        if (entry == null || !(entry.enter(key) || entry.enterAfterPause(key))) {
             return null;
         }
         if (!entry.allowsLocal(domain, address, length, write)) {

@@ -27,4 +27,7 @@ public interface SoftwareDevice {
 
     /// Returns zeroed memory of which only the pages in use take any. Registering does not pin them here. The first call is slow.
     MemorySegment allocateSparse(long bytes, Arena arena);
+
+    /// Runs `action` while no peer changes `range`. Their requests wait, and none fails. Nobody may open a key on the range meanwhile.
+    void pauseWrites(MemorySegment range, Runnable action);
 }
