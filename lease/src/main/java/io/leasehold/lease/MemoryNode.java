@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.node.NodeRoster;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
+import io.leasehold.lease.internal.node.view.ViewSocket;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.rdma.DeviceOptions;
@@ -134,8 +135,9 @@ public final class MemoryNode implements AutoCloseable {
             SecureRandom secret = new SecureRandom();
             NodeRoster.Self self = new NodeRoster.Self(options.node(), newEpoch(secret), settings.clusterName(),
                     settings.stated(fabric.listener().address()), replication instanceof DurableIdentity durable ? durable : null);
-            NodeControl control = new NodeControl(options, settings.pools(), self, new SplittableRandom(secret.nextLong()), fabric,
-                    new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
+            NodeControl control = new NodeControl(options, new NodeControl.Layout(settings.pools(), settings.mapsReads()), self,
+                    new SplittableRandom(secret.nextLong()), fabric, new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
+            ViewSocket.awaitPredecessor(options.device().sharedMemoryDirectory(), fabric.listener().address().port());
             control.start();
             ready.complete(control);
             MemoryNode node = new MemoryNode(options, settings, fabric, control, files);

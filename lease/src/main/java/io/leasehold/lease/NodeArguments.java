@@ -96,6 +96,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             case MEMBERS -> members(value);
             case MAX_SESSIONS, MAX_LEASES, MAX_LEASES_PER_SESSION -> NodeSetup.count(value);
             case MAX_TERM, SESSION_TERM -> TimeSpan.parse(value);
+            case MAPPED_READS -> NodeSetup.isOn(value);
             case THREADS -> NodeSetup.threads(value);
             case ELECTION_TIMEOUT -> NodeSetup.electionTimeout(value);
             case POOLS -> NodeSetup.withPools(value);

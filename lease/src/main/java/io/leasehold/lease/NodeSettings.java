@@ -27,6 +27,7 @@ public final class NodeSettings {
     private final List<PoolSize> pools;
     private final Duration electionTimeout;
     private final int threads;
+    private final boolean mapsReads;
     private final String clusterName;
 
     private NodeSettings(Builder builder) {
@@ -36,6 +37,7 @@ public final class NodeSettings {
         pools = List.copyOf(builder.pools.values());
         electionTimeout = builder.electionTimeout;
         threads = builder.threads;
+        mapsReads = builder.mapsReads;
     }
 
     /// Returns a builder with the defaults.
@@ -61,6 +63,10 @@ public final class NodeSettings {
     /// See [Builder#threads].
     public int threads() {
         return threads;
+    }
+
+    boolean mapsReads() {
+        return mapsReads;
     }
 
     List<PoolSize> pools() {
@@ -92,6 +98,7 @@ public final class NodeSettings {
 
         private final Map<String, PoolSize> pools = new LinkedHashMap<>();
         private Tls tls = Tls.NONE;
+        private boolean mapsReads = true;
         private String clusterName = "";
         private @Nullable HostPort advertised;
         private Duration electionTimeout = Duration.ofMillis(500);
@@ -148,6 +155,12 @@ public final class NodeSettings {
         public Builder threads(int count) {
             Preconditions.checkArgument(count >= 1 && count <= THREADS_MAX, "a node has 1 to %s server threads", THREADS_MAX);
             threads = count;
+            return this;
+        }
+
+        /// Sets whether processes on the node's host may map the maps and caches that they may read; true by default.
+        public Builder mappedReads(boolean isAllowed) {
+            mapsReads = isAllowed;
             return this;
         }
 

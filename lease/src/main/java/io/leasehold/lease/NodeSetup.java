@@ -43,6 +43,11 @@ record NodeSetup(Map<NodeFlag, String> values) {
         return NodeSettings.builder().electionTimeout(TimeSpan.parse(text)).build().electionTimeout();
     }
 
+    static boolean isOn(String text) {
+        Preconditions.checkArgument(text.equals("on") || text.equals("off"), "'%s' is neither on nor off", text);
+        return text.equals("on");
+    }
+
     static int threads(String text) {
         return NodeSettings.builder().threads(count(text)).build().threads();
     }
@@ -74,6 +79,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
         Optional<?> _ = get(NodeFlag.ADVERTISE, HostPort::parse);
         Optional<?> _ = get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout);
         Optional<?> _ = get(NodeFlag.THREADS, NodeSetup::threads);
+        Optional<?> _ = get(NodeFlag.MAPPED_READS, NodeSetup::isOn);
         Optional<?> _ = http();
         get(NodeFlag.POOLS, NodeSetup::withPools).ifPresent(settings -> PoolSize.checkFit(settings.build().pools(), memoryBytes));
     }
@@ -96,6 +102,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
         get(NodeFlag.ADVERTISE, Function.identity()).ifPresent(settings::advertise);
         get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout).ifPresent(settings::electionTimeout);
         get(NodeFlag.THREADS, NodeSetup::threads).ifPresent(settings::threads);
+        get(NodeFlag.MAPPED_READS, NodeSetup::isOn).ifPresent(settings::mappedReads);
         get(NodeFlag.TLS_CERT, Path::of).ifPresent(chain -> {
             Tls.Builder tls = Tls.builder().certificate(chain, get(NodeFlag.TLS_KEY, Path::of).orElse(chain));
             get(NodeFlag.TLS_CA, Path::of).ifPresent(tls::trust);

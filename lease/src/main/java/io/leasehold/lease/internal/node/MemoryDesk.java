@@ -56,6 +56,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +90,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     private final ArrayDeque<NodeHeap> reclaimable = new ArrayDeque<>();
     // Heaps and named memory draw their ids from one sequence.
     private long lastId;
+    private LongPredicate isPaged = _ -> false;
     private Consumer<NodeHeap> onDestroy = _ -> { };
     private BiConsumer<Allocation, Boolean> onIdentify = (_, _) -> { };
 
@@ -119,6 +121,11 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     /// Has `action` run before a heap is destroyed.
     void onDestroy(Consumer<NodeHeap> action) {
         onDestroy = action;
+    }
+
+    /// Has the heaps whose roots have a length that `test` accepts consist of whole pages.
+    void pageHeaps(LongPredicate test) {
+        isPaged = test;
     }
 
     /// Has `action` see the named memory that a client after 0.1.0 opens, and whether it is new.
@@ -410,7 +417,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
             throw bad("a root of " + request.rootBytes() + " bytes was asked for");
         }
         checkMayAddName(session.account);
-        heap = NodeHeap.create(++lastId, request.name(), request.rootBytes(), memory, session.account);
+        heap = NodeHeap.create(++lastId, request.name(), request.rootBytes(), memory, session.account, isPaged.test(request.rootBytes()));
         if (heap == null) {
             throw outOfMemory(request.rootBytes(), 0, session.account);
         }

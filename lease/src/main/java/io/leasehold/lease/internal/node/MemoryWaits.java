@@ -92,7 +92,7 @@ final class MemoryWaits {
 
     /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.
     private boolean expectsMore(@Nullable NodeHeap heap) {
-        return (heap != null && heap.expectsMore()) || memory.hasOffers() || shortage.expectsChunks()
+        return (heap != null && heap.expectsMore()) || memory.hasOffers() || memory.hasWithheld() || shortage.expectsChunks()
                 || desk.caches().expectsChunks() || desk.upkeep().expectsMemory(heap);
     }
 

@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.node.memory.PoolSize;
+import io.leasehold.lease.internal.node.view.ViewDesk;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
@@ -60,6 +61,7 @@ public final class NodeControl implements ControlLoop.Turns {
     private final Servers servers;
     private final MemoryDesk memory;
     private final EngineAuthoriser authoriser;
+    private final ViewDesk views;
     private final SessionTable sessions;
     private final NodeReports reports;
     private final NodeLimits limits;
@@ -75,8 +77,14 @@ public final class NodeControl implements ControlLoop.Turns {
     private long tidyNanos = Long.MAX_VALUE;
     private final List<Runnable> due = new ArrayList<>();
 
+    /// What a node takes of its settings.
+    ///
+    /// @param mapsReads whether readers in other processes may map heaps
+    public record Layout(List<PoolSize> pools, boolean mapsReads) {
+    }
+
     /// @param chance unknown to clients
-    public NodeControl(NodeOptions options, List<PoolSize> pools, NodeRoster.Self self, RandomGenerator chance, NodeFabric fabric,
+    public NodeControl(NodeOptions options, Layout layout, NodeRoster.Self self, RandomGenerator chance, NodeFabric fabric,
             Ledger ledger, InstantSource wallClock, @Nullable CallProvider replication) {
         this.ledger = ledger;
         epoch = self.epoch();
@@ -87,18 +95,24 @@ public final class NodeControl implements ControlLoop.Turns {
         reviewedNanos = clock.getAsLong();
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), pools, fabric.parts().size(), chance),
+        memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), layout.pools, fabric.parts().size(), chance),
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
         authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, timerQueue);
         memory.onIdentify(new UnusedLocks(memory, timerQueue, clock, wallClock)::opened);
-        memory.onDestroy(authoriser::discard);
+        views = new ViewDesk(new ViewDesk.Host(options, layout.mapsReads, fabric, memory.memory(), loop::tell, timerQueue,
+                chance.nextLong()), authoriser);
+        memory.pageHeaps(views::wantsPages);
+        memory.onDestroy(heap -> {
+            views.forget(heap);
+            authoriser.discard(heap);
+        });
         NodeCalls calls = new NodeCalls(options, fabric, replication, authoriser, loop::tell, closer);
         sessions = new SessionTable(options, epoch, fabric, timerQueue, servers, memory, calls, ledger, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
-                new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), wallClock, loop::run);
+                new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), views, wallClock, loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, headroom, timerQueue, clock, closer);
         limits = new NodeLimits(options, sessions, calls, memory, ledger);
     }
@@ -191,6 +205,7 @@ public final class NodeControl implements ControlLoop.Turns {
         return loop.ask(() -> {
             review();
             authoriser.review();
+            views.review();
             return turn();
         });
     }
@@ -296,6 +311,7 @@ public final class NodeControl implements ControlLoop.Turns {
         String why = failure == null ? "the node is closing" : "the node has failed";
         // No key opens anything from here on, whatever else fails. To revoke the leases first would have clients see denials.
         sessions.all().forEach(sessions::fence);
+        attempt("views", views::endAll);
         attempt("listening", () -> fabric.listener().close());
         // All are refused before the first session ends: what it held is granted to nobody any more.
         for (NodeSession session : sessions.all()) {
@@ -317,6 +333,7 @@ public final class NodeControl implements ControlLoop.Turns {
             connections.flush();
         }
         connections.close();
+        attempt("files", views::close);
     }
 
     /// Has one thing end; what fails must not keep the rest from ending.

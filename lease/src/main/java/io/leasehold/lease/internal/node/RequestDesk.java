@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.node.fabric.WordSwap;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseShard;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.view.ViewDesk;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
@@ -72,6 +73,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.View;
 import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.WordChange;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
@@ -103,6 +105,7 @@ final class RequestDesk {
     private final InstantSource wallClock;
     private final NodeReports reports;
     private final Seals seals;
+    private final ViewDesk views;
     // Requests for memory that is free, but was not zeroed yet, or that leases hold up which are about to end.
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
@@ -110,7 +113,8 @@ final class RequestDesk {
     }
 
     RequestDesk(NodeOptions options, SessionTable sessions, LeaseDesk leases, MemoryDesk memory, NodeReports reports, Seals seals,
-            InstantSource wallClock, Consumer<Runnable> controlThread) {
+            ViewDesk views, InstantSource wallClock, Consumer<Runnable> controlThread) {
+        this.views = views;
         this.wallClock = wallClock;
         this.controlThread = controlThread;
         this.reports = reports;
@@ -301,6 +305,7 @@ final class RequestDesk {
                 case ReadPeers(int from) -> memory.ownNames().page(session, from);
                 case Introduce introduce -> memory.roster().introduce(session, introduce.listings());
                 case ClaimName claim -> memory.ownNames().claim(session, claim);
+                case View view -> views.serve(session, memory.findHeap(view.heap()), view);
                 case Seal seal -> seals.seal(session, seal);
                 case Unseal unseal -> seals.unseal(session, unseal);
                 case Forward forward -> seals.forward(session, forward);

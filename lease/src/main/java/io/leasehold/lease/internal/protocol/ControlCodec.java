@@ -68,6 +68,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.View;
 import io.leasehold.lease.internal.protocol.ControlMessage.Wish;
 import io.leasehold.lease.internal.protocol.ControlMessage.WordChange;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
@@ -118,7 +119,7 @@ import java.util.UUID;
 /// | 25 | AddWriter | 153 | NameOwner |
 /// | 26 | RemoveWriter | 154 | LockLeased |
 /// | 27 | AllocateAs | 155 | Extended |
-/// | 28 | RetireAs | | |
+/// | 28 | RetireAs | 156 | Viewed |
 /// | 29 | CountUnregistered | | |
 /// | 30 | BeginSweep | | |
 /// | 31 | RecallWriters | | |
@@ -148,6 +149,7 @@ import java.util.UUID;
 /// | 55 | LeaseLock | | |
 /// | 56 | AwaitMemory | | |
 /// | 57 | Extend | | |
+/// | 58 | View | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -301,6 +303,7 @@ public final class ControlCodec {
             case MarkLive _ -> Opcode.MARK_LIVE;
             case EndSweep _ -> Opcode.END_SWEEP;
             case AllocatePooled _ -> Opcode.ALLOCATE_POOLED;
+            case View _ -> Opcode.VIEW;
             case AwaitMemory _ -> Opcode.AWAIT_MEMORY;
         };
     }
@@ -388,6 +391,8 @@ public final class ControlCodec {
             case DestroyHeapById(long heap) -> writer.u64(heap);
             case RemoveWriter(long number, boolean isClean) -> writer.u64(number).bool(isClean);
             case AllocateAs as -> writeRequest(as.allocate(), writer.u64(as.writer()).bool(as.isSpare()));
+            case View(long heap, boolean isLocal, UUID ticket) ->
+                writer.u64(heap).bool(isLocal).u64(ticket.getMostSignificantBits()).u64(ticket.getLeastSignificantBits());
             case AwaitMemory(AllocateExtent wanted) -> writeRequest(wanted, writer);
             case RetireAs(long number, Retire retire) -> writeRequest(retire, writer.u64(number));
             case CountUnregistered(long heap) -> writer.u64(heap);
@@ -502,6 +507,7 @@ public final class ControlCodec {
             case Opcode.READ_HEAP_USE -> new ReadHeapUse(in.u32());
             case Opcode.OPEN_SIDE -> new OpenSide(in.u32(), in.u64());
             case Opcode.DROP_SIDE -> new DropSide(in.u32());
+            case Opcode.VIEW -> new View(in.u64(), in.bool(), new UUID(in.u64(), in.u64()));
             case Opcode.EXTEND -> new Extend(in.list(WORDS_MAX, "words", word -> new WordChange(word.u32(), word.u64(), word.u64())));
             case Opcode.ALLOCATE_POOLED -> new AllocatePooled(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.ALLOCATE_LEASED -> new AllocateLeased(in.text(NAME_BYTES_MAX), readAcquire(in));

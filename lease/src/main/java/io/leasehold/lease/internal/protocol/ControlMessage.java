@@ -86,6 +86,24 @@ public sealed interface ControlMessage {
     record Extended(List<Long> previous) implements Reply {
     }
 
+    /// Asks for a view of a heap. It needs [Feature#VIEWS].
+    ///
+    /// @param isLocal whether the client is in the node's JVM. Otherwise it has sent `ticket` to the node's socket, and gets the
+    ///     [files][ViewFiles] there.
+    record View(long heap, boolean isLocal, UUID ticket) implements MemoryRequest {
+    }
+
+    /// Response to [View].
+    ///
+    /// @param socket the name of the node's socket in its directory for shared memory; empty if it has none
+    /// @param obstacle why the view lacks a part of the heap, or all; empty if it does not, or if it only takes time
+    /// @param isGrowing whether more of the heap is on its way into files
+    /// @param files how many the node has sent
+    /// @param layout see `Reuses`
+    /// @param nodeNanos the node's reading of the system's clock, which a time namespace may have shifted against the client's
+    record Viewed(String socket, String obstacle, boolean isGrowing, int files, long layout, long nodeNanos) implements Reply {
+    }
+
     /// The key that a live lease has now.
     record LeaseKey(long lease, int key) {
     }

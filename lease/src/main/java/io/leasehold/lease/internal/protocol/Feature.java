@@ -50,7 +50,9 @@ public enum Feature {
     /// The node takes a free lock for a client.
     LOCKS(20),
     /// The node extends leases on request, and accepts a stream for renewals.
-    RENEWALS(21);
+    RENEWALS(21),
+    /// The node gives views of its heaps to readers on its host.
+    VIEWS(22);
 
     private final int bit;
 
@@ -66,6 +68,7 @@ public enum Feature {
                 case REPLICATION -> isDurable;
                 case RESIDENT, COMPLETE_CALLS -> hasEngine;
                 case STREAMS -> isSoftware;
+                case VIEWS -> hasEngine && isSoftware;
                 default -> true;
             });
         }

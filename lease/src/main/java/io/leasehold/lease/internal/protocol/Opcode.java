@@ -59,6 +59,7 @@ final class Opcode {
     static final int LEASE_LOCK = 55;
     static final int AWAIT_MEMORY = 56;
     static final int EXTEND = 57;
+    static final int VIEW = 58;
 
     static final int FIRST_REPLY = 128;
     static final int WELCOME = 129;
@@ -88,6 +89,7 @@ final class Opcode {
     static final int NAME_OWNER = 153;
     static final int LOCK_LEASED = 154;
     static final int EXTENDED = 155;
+    static final int VIEWED = 156;
 
     private Opcode() {
     }

@@ -48,6 +48,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SideKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
+import io.leasehold.lease.internal.protocol.ControlMessage.Viewed;
 import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import java.util.ArrayList;
@@ -86,6 +87,7 @@ final class ReplyCodec {
             case NameOwner _ -> Opcode.NAME_OWNER;
             case LockLeased _ -> Opcode.LOCK_LEASED;
             case SideKey _ -> Opcode.SIDE_KEY;
+            case Viewed _ -> Opcode.VIEWED;
             case Extended _ -> Opcode.EXTENDED;
         };
     }
@@ -101,6 +103,8 @@ final class ReplyCodec {
                 keys.forEach(key -> writer.u64(key.lease()).u32(key.key()));
             }
             case Granted granted -> writeGranted(granted, writer);
+            case Viewed view -> writer.text(view.socket(), NAME_BYTES_MAX).text(view.obstacle(), DETAIL_BYTES_MAX).bool(view.isGrowing())
+                    .u32(view.files()).u64(view.layout()).u64(view.nodeNanos());
             case Extended(List<Long> previous) -> writeIds(previous, WORDS_MAX, "words", writer);
             case GrantedAll(Granted first, List<OtherGrant> others) -> {
                 writeGranted(first, writer);
@@ -198,6 +202,7 @@ final class ReplyCodec {
             case Opcode.STANDING -> RosterCodec.readStanding(in);
             case Opcode.CLIENT_PAGE -> new ClientPage(ClientsCodec.read(in));
             case Opcode.SIDE_KEY -> new SideKey(in.u32());
+            case Opcode.VIEWED -> new Viewed(in.text(NAME_BYTES_MAX), in.text(DETAIL_BYTES_MAX), in.bool(), in.u32(), in.u64(), in.u64());
             case Opcode.EXTENDED -> new Extended(readIds(WORDS_MAX, "words", in));
             case Opcode.WALL_CLOCK -> new WallClock(in.u64());
             case Opcode.PEER_PAGE -> new PeerPage(in.bool(), in.u32(), in.bool(), in.bool(), RosterCodec.read(in));

@@ -15,6 +15,9 @@ public final class LocalEngineRegistry {
         /// Returns the response, as [ResidentCaller#callEngine] does.
         byte[] call(long allocation, ByteBuffer request);
 
+        /// Returns what the node has set aside for the session's last request for a view, once.
+        HeapView.@Nullable Parts takeView();
+
         /// See [ResidentCaller#visit].
         boolean visit(long allocation, NoInline.Step<ResidentMemory, RuntimeException> work);
     }

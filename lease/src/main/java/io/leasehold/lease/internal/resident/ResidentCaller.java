@@ -22,6 +22,9 @@ public interface ResidentCaller extends Caller {
     /// Whether the node offers `Feature.COMPLETE_CALLS`.
     boolean isComplete();
 
+    /// The way to read the heap without the node's processor.
+    HeapViewer viewer();
+
     /// How long ago the session sent the last control request that the node has responded to.
     long silenceNanos();
 

@@ -18,6 +18,9 @@ public interface ResidentProvider {
     /// Whether a root that another session has created is in a state that a 0.1.0 client must not see.
     boolean isUnfinished(long rootBytes, long firstWord);
 
+    /// Whether clients may want a [view][HeapView] of a heap with such a root, so that it should consist of whole pages.
+    boolean isViewed(long rootBytes);
+
     /// A new instance of the provider on the class path, if there is one.
     static @Nullable ResidentProvider load() {
         return ServiceLoader.load(ResidentProvider.class, ResidentProvider.class.getClassLoader()).findFirst().orElse(null);

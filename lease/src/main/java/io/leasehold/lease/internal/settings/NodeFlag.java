@@ -38,6 +38,7 @@ public enum NodeFlag {
     SESSION_TERM("TIME", "how long a session lives without a heartbeat (5s)"),
     POOLS("LIST", "set memory aside for allocation hints, each as HINT:BLOCK:TOTAL, such as\n"
             + "records:256:16m,pages:4k:64m"),
+    MAPPED_READS("on|off", "let processes on this host map the maps and caches that they may read (on)"),
     TLS_CERT("FILE", "accept only TLS, with this certificate chain in PEM form"),
     TLS_KEY("FILE", "its private key (the same file)"),
     TLS_CA("FILE", "admit clients and members that have a certificate from one of these authorities"),

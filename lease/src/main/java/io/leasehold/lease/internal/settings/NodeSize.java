@@ -54,6 +54,11 @@ public record NodeSize(long memoryBytes, long limitBytes) {
         return memoryBytes + heapBytes + heapBytes / COLLECTOR_PART + Math.min(heapBytes / BUFFER_PART, BUFFER_BYTES_MAX) + JVM_BYTES;
     }
 
+    /// How much more it may take for a while: half of what the limit leaves, and at most its memory once more.
+    public long spareBytes(long heapBytes) {
+        return Math.clamp((limitBytes - processBytes(heapBytes)) / 2, 0, memoryBytes);
+    }
+
     /// Whether the system would kill the process while it clears its memory.
     public boolean cannotStart() {
         return memoryBytes + JVM_BYTES_MIN > limitBytes;

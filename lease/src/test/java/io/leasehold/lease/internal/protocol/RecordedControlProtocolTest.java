@@ -374,4 +374,13 @@ final class RecordedControlProtocolTest {
         assertRecorded(new ControlMessage.Extended(List.of(1L, 2L)), "044c9b00220000000807060504030201" + "0200" + one + two);
         assertThat(Feature.decode(new byte[] {0, 0, 32})).containsExactly(Feature.RENEWALS);
     }
+
+    @Test
+    void viewsAreAsRecorded() throws MalformedMessageException {
+        assertRecorded(new ControlMessage.View(1, true, new UUID(2, 3)),
+                "044c3a00290000000807060504030201" + "0100000000000000" + "01" + "0200000000000000" + "0300000000000000");
+        assertRecorded(new ControlMessage.Viewed("s", "o", true, 1, 2, 3),
+                "044c9c002b0000000807060504030201" + "010073" + "01006f" + "01" + "01000000" + "0200000000000000" + "0300000000000000");
+        assertThat(Feature.decode(new byte[] {0, 0, 64})).containsExactly(Feature.VIEWS);
+    }
 }

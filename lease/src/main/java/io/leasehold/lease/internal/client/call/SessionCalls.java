@@ -6,9 +6,11 @@ import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
+import io.leasehold.lease.internal.client.view.SessionViews;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.ConnectionHello;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.Renewing;
@@ -57,8 +59,8 @@ public final class SessionCalls {
     }
 
     /// The caller whose target is the heap or named memory with the id `allocation`.
-    public Caller callerOf(long allocation, long nodeEpoch) {
-        return new Target(allocation, connector.entrance(nodeEpoch));
+    public Caller callerOf(long allocation, long nodeEpoch, SessionViews views) {
+        return new Target(allocation, connector.entrance(nodeEpoch), views);
     }
 
     /// How many calls the session has started.
@@ -93,9 +95,11 @@ public final class SessionCalls {
     private final class Target implements ResidentCaller {
         private final long allocation;
         private final @Nullable Entrance entrance;
+        private final SessionViews views;
         private final boolean hasStream = connector.hasStreams() && hasEngine();
 
-        Target(long allocation, @Nullable Entrance entrance) {
+        Target(long allocation, @Nullable Entrance entrance, SessionViews views) {
+            this.views = views;
             this.allocation = allocation;
             this.entrance = entrance;
         }
@@ -153,6 +157,11 @@ public final class SessionCalls {
         @Override
         public boolean isComplete() {
             return connector.isOffered(Feature.COMPLETE_CALLS);
+        }
+
+        @Override
+        public HeapViewer viewer() {
+            return views.viewerOf(allocation);
         }
 
         @Override

@@ -53,6 +53,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
 import io.leasehold.lease.internal.protocol.ControlMessage.Seal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unseal;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
+import io.leasehold.lease.internal.protocol.ControlMessage.View;
 import io.leasehold.lease.internal.protocol.ControlMessage.WriteRoster;
 import io.leasehold.rdma.internal.shared.MountedLock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -146,7 +147,7 @@ public final class IdleSessionTracker {
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
             case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _, ReadHeapUse _ -> true;
-            case Introduce _, ClaimName _, LeaseLock _, AwaitMemory _, Extend _ -> true;
+            case Introduce _, ClaimName _, LeaseLock _, AwaitMemory _, Extend _, View _ -> true;
             default -> false;
         };
     }

@@ -31,7 +31,9 @@ import io.leasehold.lease.internal.client.data.SidePairs;
 import io.leasehold.lease.internal.client.data.SingleOperations;
 import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
+import io.leasehold.lease.internal.client.view.SessionViews;
 import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.BeatReply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
@@ -90,6 +92,7 @@ public final class SessionCore implements Informant, Recovery.Owner {
     private final Connector connector;
     private final ControlChannel control;
     private final SessionCalls calls;
+    private final SessionViews views;
     private final LeaseTable leases;
     private final Map<Long, Block> blocks = new ConcurrentHashMap<>();
     private final Departures departures;
@@ -122,6 +125,8 @@ public final class SessionCore implements Informant, Recovery.Owner {
         connector = new Connector(device, ownsDevice, node, id, options, SingleOperations.firstScratchBytes(device, options));
         control = new ControlChannel(connector, state, clock, callbacks);
         calls = new SessionCalls(connector, state, callbacks, this::deadline);
+        views = new SessionViews(new ViewSource(state, connector, options.device(), this::epoch,
+                request -> callHere("ask for a view", request, ControlMessage.Viewed.class)));
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);
         control.takeRidersFrom(departures::takeRiders);
@@ -304,6 +309,7 @@ public final class SessionCore implements Informant, Recovery.Owner {
         Threads.upkeep("leasehold-session-end").start(() -> {
             try {
                 calls.close();
+                views.close();
                 control.close();
                 lastPlane().ifPresent(data -> {
                     data.abort();
@@ -325,6 +331,7 @@ public final class SessionCore implements Informant, Recovery.Owner {
         boolean reachable = state.end(End.CLOSED, "closed by its owner", null) || state.isIdle();
         Stream.of(ticking, beating).filter(Objects::nonNull).forEach(timer -> timer.cancel(false));
         calls.close();
+        views.close();
         leases.close(Loss.SESSION_CLOSED);
         Optional<DataPlane> last = lastPlane();
         last.ifPresent(data -> data.finishWithin(timeoutNanos / CLOSE_SHARE));
@@ -538,7 +545,7 @@ public final class SessionCore implements Informant, Recovery.Owner {
 
     /// The caller of a heap or named memory of this node, if the node offers calls.
     public Optional<Caller> caller(long allocation) {
-        return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation, epoch())) : Optional.empty();
+        return connector.isOffered(Feature.CALLS) ? Optional.of(calls.callerOf(allocation, epoch(), views)) : Optional.empty();
     }
 
     public boolean prefersCalls() {

@@ -16,6 +16,7 @@ import io.leasehold.lease.internal.node.memory.EngineHeapLock;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
@@ -25,6 +26,7 @@ import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -81,6 +83,7 @@ public final class EngineAuthoriser {
     private final Timer<Runnable> reviews = new Timer<>(this::review);
     private final Map<NodeSession, SessionPermits> bySession = new HashMap<>();
     private final Map<NodeHeap, Engine> engines = new LinkedHashMap<>();
+    private final Set<NodeHeap> viewed = new HashSet<>();
 
     public EngineAuthoriser(NodeOptions options, long epoch, NodeFabric fabric, Heaps heaps, Executor controlThread,
             TimerQueue<Runnable> timerQueue) {
@@ -130,10 +133,49 @@ public final class EngineAuthoriser {
         }
     }
 
-    /// Ends all calls on a heap whose rights have changed.
+    /// The node's engine, or `null` if it has none.
+    public @Nullable ResidentProvider provider() {
+        return provider;
+    }
+
+    /// Keeps a heap's engine until [#releaseViewed], since its lock notes what the node reuses. Returns `null` if there is no room for it.
+    public @Nullable EngineHeapLock keepViewed(NodeSession session, NodeHeap heap) {
+        Engine engine = engineOf(of(session), heap);
+        if (engine == null) {
+            return null;
+        }
+        viewed.add(heap);
+        return engine.residence;
+    }
+
+    public void releaseViewed(NodeHeap heap) {
+        Engine engine = engines.get(heap);
+        if (viewed.remove(heap) && engine != null && isUnused(heap, engine)) {
+            detach(heap);
+        }
+    }
+
+    /// Sets a view aside for a session in the node's JVM.
+    public void offerView(NodeSession session, HeapView.Parts view) {
+        of(session).offerView(view);
+    }
+
+    private boolean isUnused(NodeHeap heap, Engine engine) {
+        return engine.permits.isEmpty() && !engine.resident.isStateful() && !viewed.contains(heap);
+    }
+
+    private @Nullable Engine engineOf(SessionPermits owner, NodeHeap heap) {
+        if (provider != null && !engines.containsKey(heap) && !owner.payer().budget().isExhausted()) {
+            engines.put(heap, attach(provider, heap));
+        }
+        return engines.get(heap);
+    }
+
+    /// Ends all calls on a heap whose rights have changed, and its views.
     public void endAll(NodeHeap heap) {
         Engine engine = engines.get(heap);
         if (engine != null) {
+            engine.residence.endViews();
             engine.chores.review();
             List.copyOf(engine.permits).forEach(permit -> end(of(permit.session), permit, false));
         }
@@ -170,13 +212,9 @@ public final class EngineAuthoriser {
                 || owner.permits().size() == PERMITS_MAX || !permissions.mayOpen(owner.session, heap.target())) {
             return;
         }
-        Engine engine = engines.get(heap);
+        Engine engine = engineOf(owner, heap);
         if (engine == null) {
-            if (owner.payer().budget().isExhausted()) {
-                return;
-            }
-            engine = attach(provider, heap);
-            engines.put(heap, engine);
+            return;
         }
         EnginePermit permit = new EnginePermit(owner.session, heap, engine.residence, engine.memory,
                 engine.resident.admit(owner.payer()), this);
@@ -224,7 +262,7 @@ public final class EngineAuthoriser {
             permit.reportWriting();
             Engine engine = Objects.requireNonNull(engines.get(permit.heap));
             engine.permits.remove(permit);
-            if (engine.permits.isEmpty() && !engine.resident.isStateful()) {
+            if (isUnused(permit.heap, engine)) {
                 detach(permit.heap);
             } else {
                 // Those that are left may only read, and never give the engine's extents back.

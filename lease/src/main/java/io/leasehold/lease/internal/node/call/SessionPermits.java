@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentMemory;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,7 @@ final class SessionPermits implements Entrance {
     private final long termNanos;
     private final LongSupplier clock;
     private final Map<Scope, Consent> forProviders = new ConcurrentHashMap<>();
+    private final AtomicReference<HeapView.@Nullable Parts> offeredView = new AtomicReference<>();
     /// Those for engines, in the order of their heaps' ids. Only the control thread replaces it.
     private volatile EnginePermit[] permits = {};
 
@@ -149,6 +152,15 @@ final class SessionPermits implements Entrance {
             response = respond(allocation, request, true);
         }
         return response == null ? new byte[0] : response;
+    }
+
+    void offerView(HeapView.Parts view) {
+        offeredView.set(view);
+    }
+
+    @Override
+    public HeapView.@Nullable Parts takeView() {
+        return offeredView.getAndSet(null);
     }
 
     @Override

@@ -47,6 +47,11 @@ public final class Permissions {
         return allows(session, target, READ);
     }
 
+    /// As [#mayOpen], for a principal whose session may have ended.
+    public boolean mayRead(String principal, Target target) {
+        return allows(principal, target, READ);
+    }
+
     /// The caller has checked that the session may change it.
     public void checkMayDestroy(NodeSession session, Target target) throws RefusedException {
         if (!allowsDestroying(session, target)) {
@@ -105,8 +110,12 @@ public final class Permissions {
     }
 
     private boolean allows(NodeSession session, Target target, Set<AccessRight> rights) {
+        return allows(session.principal, target, rights);
+    }
+
+    private boolean allows(String principal, Target target, Set<AccessRight> rights) {
         try {
-            return policy.allows(session.principal, target, rights);
+            return policy.allows(principal, target, rights);
         } catch (RuntimeException | Error e) {
             return failed(e);
         }

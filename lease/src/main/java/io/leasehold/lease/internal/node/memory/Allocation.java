@@ -79,7 +79,7 @@ public final class Allocation extends Interval {
     }
 
     /// The length as it was taken from the node's memory.
-    long reservedBytes() {
+    public long reservedBytes() {
         return reservedBytes;
     }
 

@@ -5,16 +5,20 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.Reuses;
 import io.leasehold.rdma.internal.shared.MountedLock;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Lets a resident engine work in a heap beside the control thread.
@@ -51,6 +55,8 @@ public final class EngineHeapLock {
     private volatile ChunkTable chunks;
     /// `null` until there is a reader without the locks.
     private @Nullable Reuses reuses;
+    /// The same for readers in other processes, which must not learn of any event after their right has ended.
+    private @Nullable Reuses sharedReuses;
     private boolean hasWaited;
     /// How often the engine has taken the gate.
     private long generation;
@@ -96,10 +102,10 @@ public final class EngineHeapLock {
         return hasWaited;
     }
 
-    /// Keeps track of reused memory from now on.
-    Reuses reuses() {
+    /// Keeps track of reused memory from now on. The caller holds the gate.
+    public Reuses reuses() {
         if (reuses == null) {
-            reuses = new Reuses();
+            reuses = Reuses.beginIn(ByteBuffer.allocateDirect(Reuses.BYTES));
         }
         return reuses;
     }
@@ -157,6 +163,9 @@ public final class EngineHeapLock {
         if (chunk != null) {
             if (reuses != null) {
                 reuses.noteBlock(offset);
+            }
+            if (sharedReuses != null) {
+                sharedReuses.noteBlock(offset);
             }
             blocks.retire(chunk, offset, bytes);
         }
@@ -230,7 +239,20 @@ public final class EngineHeapLock {
         if (reuses != null) {
             reuses.notePass();
         }
+        if (sharedReuses != null) {
+            sharedReuses.notePass();
+        }
         gate.unlock();
+    }
+
+    /// Notes the reuses in a page that other processes map, or no longer does.
+    public void shareReuses(@Nullable Reuses page) {
+        excluding(() -> sharedReuses = page);
+    }
+
+    /// Has all clients ask for a new view before they read on.
+    public void endViews() {
+        excluding(() -> Stream.of(reuses, sharedReuses).filter(Objects::nonNull).forEach(Reuses::endViews));
     }
 
     /// Waits until the engine has dropped the pointers that it has now.

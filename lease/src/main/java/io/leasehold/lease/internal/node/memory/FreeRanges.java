@@ -72,6 +72,26 @@ public final class FreeRanges {
         return span.offset;
     }
 
+    /// As [#take], from a multiple of `alignment`, which is a power of two. It may overlook a range that would just do.
+    long takeAligned(long lengthBytes, long alignment) {
+        Span span = spans.fitting(lengthBytes);
+        if (span != null && (-span.offset & (alignment - 1)) > span.lengthBytes - lengthBytes) {
+            span = spans.fitting(lengthBytes + alignment - 1);
+        }
+        if (span == null) {
+            return -1;
+        }
+        long skipped = -span.offset & (alignment - 1);
+        remove(span);
+        if (skipped > 0) {
+            insert(new Span(span.offset, skipped));
+        }
+        if (span.lengthBytes > skipped + lengthBytes) {
+            insert(new Span(span.offset + skipped + lengthBytes, span.lengthBytes - skipped - lengthBytes));
+        }
+        return span.offset + skipped;
+    }
+
     /// Takes out the ranges that begin in `[start, end)`.
     List<Span> takeAll(long start, long end) {
         List<Span> taken = new ArrayList<>();

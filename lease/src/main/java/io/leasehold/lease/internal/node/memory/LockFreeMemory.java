@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.node.memory;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ReaderMemory;
+import io.leasehold.lease.internal.resident.Reuses;
 
 /// Checks the accesses of a reader without locks against the heap's chunks, and against its [Reuses]. One thread at a time uses it.
 final class LockFreeMemory extends CheckedMemory implements ReaderMemory {

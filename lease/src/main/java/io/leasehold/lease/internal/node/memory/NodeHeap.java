@@ -5,6 +5,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
+import io.leasehold.rdma.internal.pages.SystemPages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -69,6 +70,7 @@ public final class NodeHeap {
     /// The leases on the root and on INDEX chunks that conflict with an exclusive one, by id. The resident engine reads it too.
     private final Map<Long, Range> indexLocks = new ConcurrentHashMap<>();
     private @Nullable EngineHeapLock residence;
+    private boolean isPaged;
     private boolean isSwept;
     private long growthBytesMax = Long.MAX_VALUE;
     private long quarantinedBytes;
@@ -94,8 +96,17 @@ public final class NodeHeap {
     ///
     /// @return the heap, or `null` if there is no memory for its root
     public static @Nullable NodeHeap create(long id, String name, long rootBytes, NodeMemory memory, Account account) {
+        return create(id, name, rootBytes, memory, account, false);
+    }
+
+    /// As the other.
+    ///
+    /// @param isPaged whether its root and its chunks are to be whole pages, as long as the node has such ranges
+    public static @Nullable NodeHeap create(long id, String name, long rootBytes, NodeMemory memory, Account account, boolean isPaged) {
         NodeHeap heap = new NodeHeap(id, name, memory, account);
-        Allocation root = memory.allocate(rootBytes, new Use.HeapRoot(heap), account);
+        heap.isPaged = isPaged;
+        Allocation root = isPaged ? memory.allocatePages(rootBytes, new Use.HeapRoot(heap), account) : null;
+        root = root != null ? root : memory.allocate(rootBytes, new Use.HeapRoot(heap), account);
         if (root == null) {
             return null;
         }
@@ -329,7 +340,9 @@ public final class NodeHeap {
         Allocation space = null;
         long size = Math.min(growthBytesMax, Math.max(chunk, wanted));
         while (space == null && size >= min) {
-            space = memory.allocate(size, new Use.HeapChunk(this, kind), account);
+            long pagesBytes = Math.min(NodeMemory.roundUpToPages(size), growthBytesMax & -SystemPages.PAGE_BYTES);
+            space = isPaged && pagesBytes >= min ? memory.allocatePages(pagesBytes, new Use.HeapChunk(this, kind), account) : null;
+            space = space != null ? space : memory.allocate(size, new Use.HeapChunk(this, kind), account);
             size = size == min ? 0 : Math.max(min, NodeMemory.roundUp(size / 2));
         }
         if (space != null) {
@@ -467,6 +480,9 @@ public final class NodeHeap {
         spaces.remove(space);
         lastChunk = null;
         publishChunks();
+        if (residence != null) {
+            residence.endViews();
+        }
         return true;
     }
 
@@ -569,6 +585,15 @@ public final class NodeHeap {
     public void recallResident() {
         if (residence != null) {
             residence.recall();
+        }
+    }
+
+    /// Runs `action` while no resident engine is at work in the heap.
+    public void excludingResident(Runnable action) {
+        if (residence != null) {
+            residence.excluding(action);
+        } else {
+            action.run();
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
+import io.leasehold.rdma.internal.pages.SystemPages;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
@@ -40,6 +41,8 @@ public final class NodeMemory {
     private final Map<String, BlockPool> poolsByHint = new TreeMap<>();
     private final TreeMap<Long, BlockPool> poolsByOffset = new TreeMap<>();
     private Consumer<Account> onAllocate = _ -> { };
+    private Consumer<Allocation> onFree = this::recycle;
+    private int withheld;
     private long freedBytes;
     private long scrubbedBytes;
 
@@ -143,7 +146,23 @@ public final class NodeMemory {
     }
 
     private @Nullable Allocation allocate(FreeRanges from, long lengthBytes, long reserved, Allocation.Use use, Account account) {
-        long offset = reserved > account.roomBytes() ? -1 : from.take(reserved);
+        return handOut(reserved > account.roomBytes() ? -1 : from.take(reserved), lengthBytes, reserved, use, account);
+    }
+
+    /// Allocates whole pages, which hold nothing else, so that the node can show them to a reader.
+    ///
+    /// @return `null` if it has no such range at hand
+    @Nullable Allocation allocatePages(long lengthBytes, Allocation.Use use, Account account) {
+        long reserved = roundUpToPages(lengthBytes);
+        return lengthBytes > bytes() || reserved > account.roomBytes() ? null
+                : handOut(zeroed.takeAligned(reserved, SystemPages.PAGE_BYTES), lengthBytes, reserved, use, account);
+    }
+
+    static long roundUpToPages(long bytes) {
+        return (bytes + SystemPages.PAGE_BYTES - 1) & -SystemPages.PAGE_BYTES;
+    }
+
+    private @Nullable Allocation handOut(long offset, long lengthBytes, long reserved, Allocation.Use use, Account account) {
         if (offset < 0) {
             return null;
         }
@@ -164,6 +183,24 @@ public final class NodeMemory {
         long reserved = allocation.reservedBytes();
         bytesByKind.merge(allocation.use().target().kind(), -reserved, Long::sum);
         allocation.account().charge(allocation, -1);
+        withheld++;
+        onFree.accept(allocation);
+    }
+
+    /// Has `action` see each allocation that is freed. It has to [#recycle] that, at once or later.
+    public void onFree(Consumer<Allocation> action) {
+        onFree = action;
+    }
+
+    /// Whether memory has been freed and not yet recycled.
+    public boolean hasWithheld() {
+        return withheld > 0;
+    }
+
+    /// Lets the range of a freed allocation be zeroed and used again.
+    public void recycle(Allocation allocation) {
+        long reserved = allocation.reservedBytes();
+        withheld--;
         freed.add(new Span(allocation.offset(), reserved));
         BlockPool pool = poolAt(allocation.offset());
         if (pool == null) {

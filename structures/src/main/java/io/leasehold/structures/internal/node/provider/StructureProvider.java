@@ -3,10 +3,12 @@ package io.leasehold.structures.internal.node.provider;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
+import io.leasehold.structures.internal.format.map.HashBits;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 
 /// Serves [StructureCalls] at a node. Thread-safe.
 public final class StructureProvider implements ResidentProvider {
@@ -37,5 +39,14 @@ public final class StructureProvider implements ResidentProvider {
     public boolean isUnfinished(long rootBytes, long firstWord) {
         long trailerBytes = rootBytes - MapRoot.NEW_BYTES;
         return firstWord == 0 && (trailerBytes == 0 || trailerBytes == Memory.EPOCHS_BYTES);
+    }
+
+    @Override
+    public boolean isViewed(long rootBytes) {
+        return isMapRoot(rootBytes) || isMapRoot(rootBytes - Memory.EPOCHS_BYTES);
+    }
+
+    private static boolean isMapRoot(long bytes) {
+        return IntStream.rangeClosed(0, HashBits.DEPTH_MAX).anyMatch(depth -> MapRoot.bytes(depth) == bytes);
     }
 }

@@ -1,0 +1,183 @@
+package io.leasehold.lease.internal.client.view;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.protocol.ControlMessage.View;
+import io.leasehold.lease.internal.protocol.ControlMessage.Viewed;
+import io.leasehold.lease.internal.protocol.ViewFiles;
+import io.leasehold.lease.internal.resident.HeapView;
+import io.leasehold.lease.internal.resident.HeapViewer;
+import io.leasehold.lease.internal.resident.LocalEngineRegistry;
+import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
+import io.leasehold.lease.internal.time.SystemClock;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.rdma.internal.pages.DescriptorSocket;
+import io.leasehold.rdma.internal.pages.SystemPages;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// Asks a session's node for views, and has a [ViewKeeper] for each heap that the session reads so. Thread-safe.
+public final class SessionViews {
+    /// The node may be waiting for the memory of files that it has given up.
+    private static final long TICK_NANOS = 500_000_000;
+
+    private final Source source;
+    private final Map<Long, ViewKeeper> keepers = new ConcurrentHashMap<>();
+    private final AtomicBoolean isTicking = new AtomicBoolean();
+    private volatile @Nullable String hopeless;
+    private volatile @Nullable Path socket;
+
+    /// What the views have of their session.
+    public interface Source {
+        boolean isOpen();
+
+        boolean offersViews();
+
+        /// The options of the client's device.
+        DeviceOptions device();
+
+        /// `null` unless the node is in this JVM.
+        LocalEngineRegistry.@Nullable Entrance entrance();
+
+        /// Nobody else can guess it.
+        UUID newTicket();
+
+        Viewed ask(View request);
+    }
+
+    /// What has come of a request.
+    ///
+    /// @param obstacle why the view lacks a part, or is missing
+    record Outcome(@Nullable HeapView view, @Nullable String obstacle, boolean isGrowing) {
+        static Outcome without(String obstacle) {
+            return new Outcome(null, obstacle, false);
+        }
+    }
+
+    public SessionViews(Source source) {
+        this.source = source;
+    }
+
+    public HeapViewer viewerOf(long heap) {
+        boolean isLocal = source.entrance() != null;
+        if (!source.offersViews()) {
+            hopeless = "the node is of a release before 0.5.0, or serves its memory by a card";
+        } else if (!isLocal && !source.device().links().contains(Link.SHARED_MEMORY)) {
+            hopeless = "the client's device does not allow shared memory";
+        } else if (!isLocal && !SystemPages.isKnownSystem()) {
+            hopeless = "the client does not run on Linux on x86-64 or AArch64";
+        }
+        return new Viewer(heap);
+    }
+
+    private final class Viewer implements HeapViewer {
+        private final long heap;
+
+        Viewer(long heap) {
+            this.heap = heap;
+        }
+
+        @Override
+        public @Nullable HeapView afterMiss(@Nullable HeapView failed) {
+            return isHopeless() ? null : keeperOf(heap).afterMiss(failed);
+        }
+
+        @Override
+        public boolean isHopeless() {
+            return hopeless != null;
+        }
+
+        @Override
+        public @Nullable String obstacle() {
+            return isHopeless() ? hopeless : keeperOf(heap).refresh();
+        }
+    }
+
+    private ViewKeeper keeperOf(long heap) {
+        ViewKeeper keeper = keepers.get(heap);
+        if (keeper == null) {
+            keeper = keepers.computeIfAbsent(heap, _ -> new ViewKeeper(files -> ask(heap, files), SystemClock.NANOS));
+            tickLater();
+        }
+        return keeper;
+    }
+
+    private void tickLater() {
+        if (!keepers.isEmpty() && isTicking.compareAndSet(false, true)) {
+            Future<?> _ = SessionTimer.after(TICK_NANOS, () -> {
+                isTicking.set(false);
+                keepers.values().removeIf(keeper -> !keeper.tick(source.isOpen() && hopeless == null));
+                tickLater();
+            });
+        }
+    }
+
+    /// Lets go of all mappings, without waiting. The session has ended.
+    public void close() {
+        keepers.values().removeIf(keeper -> !keeper.tick(false));
+    }
+
+    private Outcome ask(long heap, MappedFiles files) {
+        try {
+            LocalEngineRegistry.Entrance entrance = source.entrance();
+            return entrance != null ? askLocally(heap, entrance) : askForFiles(heap, files);
+        } catch (IOException | LeaseException | IllegalStateException e) {
+            return Outcome.without(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// The node sets one view aside at a time.
+    private synchronized Outcome askLocally(long heap, LocalEngineRegistry.Entrance entrance) {
+        Viewed response = source.ask(new View(heap, true, new UUID(0, 0)));
+        HeapView.Parts parts = entrance.takeView();
+        return parts == null || !response.obstacle().isEmpty() ? giveUp(response.obstacle())
+                : new Outcome(new HeapView(parts, source::isOpen), null, false);
+    }
+
+    private Outcome giveUp(String obstacle) {
+        hopeless = obstacle;
+        return Outcome.without(obstacle);
+    }
+
+    private Outcome askForFiles(long heap, MappedFiles files) throws IOException {
+        Path path = socket;
+        if (path == null) {
+            Viewed greeting = source.ask(new View(heap, false, source.newTicket()));
+            if (!greeting.socket().matches(ViewFiles.SOCKET_PREFIX + "[0-9a-f-]+")) {
+                return giveUp(greeting.obstacle());
+            }
+            path = source.device().sharedMemoryDirectory().resolve(greeting.socket());
+            if (!Files.exists(path)) {
+                return giveUp("the node is on another host, or has another directory for shared memory than " + path.getParent());
+            }
+            socket = path;
+        }
+        try (DescriptorSocket connection = connect(heap, path)) {
+            UUID ticket = source.newTicket();
+            ViewFiles.sendTicket(connection, ticket);
+            long askedNanos = SystemClock.NANOS.getAsLong();
+            Viewed response = source.ask(new View(heap, false, ticket));
+            HeapView.Parts parts = files.take(connection, response, askedNanos);
+            return new Outcome(parts == null ? null : new HeapView(parts, source::isOpen),
+                    response.obstacle().isEmpty() ? null : response.obstacle(), response.isGrowing());
+        }
+    }
+
+    private DescriptorSocket connect(long heap, Path path) throws IOException {
+        try {
+            return DescriptorSocket.connect(path);
+        } catch (IOException _) {
+            // Strangers may have filled the socket's backlog, which the node empties at a request.
+            Viewed _ = source.ask(new View(heap, false, source.newTicket()));
+            return DescriptorSocket.connect(path);
+        }
+    }
+}
