@@ -5,6 +5,9 @@ import static io.leasehold.testkit.simulation.PlantedFault.Change.SKIPPED_AS_TRU
 
 import io.leasehold.structures.CalledReadsTest;
 import io.leasehold.structures.ForgedPointersTest;
+import io.leasehold.structures.MappedProtectionTest;
+import io.leasehold.structures.MappedReadsTest;
+import io.leasehold.structures.ReadPathTest;
 import io.leasehold.structures.ResidentEngineTest;
 import io.leasehold.testkit.simulation.FaultyPackage;
 import io.leasehold.testkit.simulation.PlantedFault;
@@ -51,5 +54,35 @@ final class ResidentFaultsTest {
     void aReaderThatOverlooksAReusedBlockIsNoticed() {
         assertDetects(PlantedFault.in(NODE + "memory.LockFreeMemory.read", "hasKeptBlock", SKIPPED_AS_TRUE), CalledReadsTest.class,
                 "aReadNeverSeesABlockThatAWriteHasReused", "was read as");
+    }
+
+    @Test
+    void aFileWithoutSealsIsNoticed() {
+        assertDetects(PlantedFault.in("io.leasehold.rdma.internal.pages.SealedPages.create", "seal", SKIPPED), MappedProtectionTest.class,
+                "p16_aReaderCanWriteNothing", "files open to WRITE");
+    }
+
+    @Test
+    void aFreedChunkThatStaysInItsFileIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "view.PageMover.freed", "replace", SKIPPED), MappedProtectionTest.class,
+                "p17_aReaderSeesNothingOutsideItsStructure", "finds the secret|expected: .true");
+    }
+
+    @Test
+    void aHeapThatStaysInTheFilesOfAFormerReaderIsNoticed() {
+        assertDetects(PlantedFault.in(NODE + "view.ViewDesk.end", "hide", SKIPPED), MappedProtectionTest.class,
+                "p18_aReaderSeesNothingNewOnceItsRightHasBeenWithdrawnForTheLongestTerm", "stopped changing");
+    }
+
+    @Test
+    void aMoveBesideAOneSidedWriteIsNoticed() {
+        assertDetects(PlantedFault.in("io.leasehold.rdma.internal.soft.KeyTable.pauseWriting", "pauseIfWriting", SKIPPED),
+                ReadPathTest.class, "noOneSidedWriteIsLostWhileItsChunkMoves", "sum of the additions");
+    }
+
+    @Test
+    void aMappedReaderThatOverlooksAReusedBlockIsNoticed() {
+        assertDetects(PlantedFault.in("io.leasehold.structures.internal.format.map.ViewLookup.search", "hasKeptBlock", SKIPPED_AS_TRUE),
+                MappedReadsTest.class, "aReadNeverSeesABlockThatAWriteHasReused", "was read as");
     }
 }

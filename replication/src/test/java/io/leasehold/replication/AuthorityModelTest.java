@@ -12,18 +12,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Has Spin search all states of `authority.pml`, the model of the rule for one-sided reads.
+/// Has Spin search all states of `authority.pml` and `mapped.pml`, the models of the rules for one-sided and for mapped reads.
 @Timeout(600)
 final class AuthorityModelTest {
     @TempDir
     Path scratch;
 
-    private String search(String variant, String optimisation, String searchOption) throws IOException, InterruptedException {
-        try (InputStream model = getClass().getResourceAsStream("/authority.pml")) {
-            Files.copy(model, scratch.resolve("authority.pml"));
+    private String search(String name, String variant, String optimisation, String searchOption) throws IOException, InterruptedException {
+        try (InputStream model = getClass().getResourceAsStream("/" + name)) {
+            Files.copy(model, scratch.resolve(name));
         }
-        run("spin", "-D" + variant, "-a", "authority.pml");
+        run("spin", "-D" + variant, "-a", name);
         run("gcc", optimisation, "-w", "-DSAFETY", "-D" + searchOption, "-o", "pan", "pan.c");
         return run("./pan", "-w24");
     }
@@ -37,7 +38,8 @@ final class AuthorityModelTest {
 
     @Test
     void noReadIsStale() throws Exception {
-        assertThat(search("WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0").doesNotContain("Search not completed", "too small");
+        assertThat(search("authority.pml", "WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0")
+                .doesNotContain("Search not completed", "too small");
     }
 
     /// A search ends at its first stale read. Each takes the order of processes or transitions that leads there soon.
@@ -45,6 +47,18 @@ final class AuthorityModelTest {
     @CsvSource({"NO_WAIT, T_REVERSE", "NO_DRIFT_MARGIN, P_REVERSE", "NO_GATE_TERM, T_REVERSE", "NO_FINAL_CHECK, T_REVERSE",
         "NO_WAIT_AFTER_SNAPSHOT, T_REVERSE"})
     void eachPartOfTheRuleIsNeeded(String variant, String order) throws Exception {
-        assertThat(search(variant, "-O0", order)).contains("assertion violated");
+        assertThat(search("authority.pml", variant, "-O0", order)).contains("assertion violated");
+    }
+
+    @Test
+    void noMappedReadIsStaleOrForeign() throws Exception {
+        assertThat(search("mapped.pml", "WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0")
+                .doesNotContain("Search not completed", "too small");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"NO_BLOCK_CHECK", "NO_PASS_CHECK", "NO_LAYOUT_CHECK", "NO_DEADLINE", "NO_WAIT", "NO_LEAD", "NO_SESSION_CHECK"})
+    void eachPartOfTheRuleForMappedReadsIsNeeded(String variant) throws Exception {
+        assertThat(search("mapped.pml", variant, "-O0", "COLLAPSE")).contains("assertion violated");
     }
 }

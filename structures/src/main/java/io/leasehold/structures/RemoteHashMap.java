@@ -381,6 +381,12 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
         return (int) Math.min(mappingCount(), Integer.MAX_VALUE);
     }
 
+    /// Says whether `get`, `containsKey`, `getAll` and scans are mapped reads, and if not, why. A handle otherwise maps its entries in the
+    /// background after its first reads. This does so at once, and waits for up to ten seconds.
+    public ReadPath readPath() {
+        return new ReadPath(store.get().obstacleToMapping());
+    }
+
     /// The number of entries: one round trip. Entries that have expired count until somebody has removed or replaced them.
     public long mappingCount() {
         return store.get().count();

@@ -66,13 +66,14 @@ final class ArchitectureTest {
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
             "lease", List.of("time", "signals", "names", "ledger", "resident", "protocol", "call", "membership", "settings", "node.memory",
-                    "node.fabric", "node.grant", "node.call", "node", "client.control", "client.data", "client.call",
-                    "client.session"),
+                    "node.fabric", "node.grant", "node.call", "node.view", "node", "client.control", "client.data", "client.view",
+                    "client.call", "client.session"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue", "format.work",
                     "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map",
                     "node.cache", "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle",
                     "client.cluster", "client.type", "client.map.state", "client.map.change", "client.map.called", "client.map.resize",
-                    "client.map.onesided", "client.map.events", "client.map.engine", "client.map.store", "client.map.partitioned",
+                    "client.map.onesided", "client.map.mapped", "client.map.events", "client.map.engine", "client.map.store",
+                    "client.map.partitioned",
                     "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.map.async", "client.queue.path",
                     "client.queue.called", "client.queue.onesided", "client.queue", "client.queue.async", "client.bytes", "client.counter",
                     "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
@@ -111,6 +112,7 @@ final class ArchitectureTest {
     @CsvSource({"lease, client, node", "lease, node, client", "structures, client, node", "structures, node, client",
         "structures, admin, node", "structures, *.map, *.queue", "structures, *.queue, *.map",
         "structures, client.map.called, client.map.onesided", "structures, client.map.onesided, client.map.called",
+        "structures, client.map.mapped, client.map.onesided", "structures, client.map.mapped, client.map.called",
         "structures, client.map.called, client.map.resize", "structures, client.queue.called, client.queue.onesided",
         "structures, client.queue.onesided, client.queue.called"})
     void neitherSideUsesTheOther(String module, String side, String other) {
@@ -238,8 +240,9 @@ final class ArchitectureTest {
     void internalsOfVerbsStayInside() {
         noClasses().that().resideOutsideOfPackage("io.leasehold.rdma..")
                 .should().dependOnClassesThat(describe("are internal, and no streams", type -> isIn(type, "io.leasehold.rdma.internal")
-                        && !isIn(type, "io.leasehold.rdma.internal.stream") && !isIn(type, SHARED)))
-                .because("a provider is reached through io.leasehold.rdma alone, and through the streams that are exported to lease")
+                        && !isIn(type, "io.leasehold.rdma.internal.stream") && !isIn(type, "io.leasehold.rdma.internal.pages")
+                        && !isIn(type, SHARED)))
+                .because("a provider is reached through io.leasehold.rdma alone, and through what is exported to lease")
                 .check(CLASSES);
     }
 

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
@@ -121,6 +122,12 @@ public final class CallLink {
 
     static boolean isChosen(AccessPath path, ResidentCaller caller) {
         return path == AccessPath.CALLS || (path == AccessPath.AUTOMATIC && caller.hasStream());
+    }
+
+    /// The way to a view of `memory`; `null` unless a handle with this link leaves the choice of its path to the library.
+    public @Nullable HeapViewer viewerOf(Memory memory) {
+        ResidentCaller caller = path == AccessPath.AUTOMATIC ? callerOf(memory) : null;
+        return caller == null ? null : caller.viewer();
     }
 
     /// The way to the root on the attachment's path.

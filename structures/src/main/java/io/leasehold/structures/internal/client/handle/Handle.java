@@ -287,6 +287,12 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
         return current.engine;
     }
 
+    /// The engine for a read that needs nothing which its attachment holds; `null` if that is retired.
+    public @Nullable E liveEngine() {
+        HeapAttachment<E> attachment = current;
+        return attachment.isRetired() ? null : attachment.noteUse().engine;
+    }
+
     /// Whether it is connected, and has not found the structure destroyed. It does not ask the node.
     public boolean isLive() {
         try {

@@ -83,7 +83,8 @@ public final class SlotWord {
     }
 
     public static int units(long word) {
-        return (int) (word >>> UNITS_SHIFT) & 0xFF;
+        // A forged length of 0 would leave a reader without the header by which it finds the damage.
+        return Math.max(1, (int) (word >>> UNITS_SHIFT) & 0xFF);
     }
 
     public static long block(long word) {

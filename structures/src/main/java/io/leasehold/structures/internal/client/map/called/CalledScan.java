@@ -33,6 +33,12 @@ public final class CalledScan<K, V> {
         return page.position();
     }
 
+    /// Goes on at a later position, up to which the caller has got the entries in another way.
+    public void skipTo(int position) {
+        page = new ScanPage(position, FIRST_PAGE_BYTES);
+        ahead = null;
+    }
+
     /// The next entries; none if there are no more, and `null` if the node has not made the page. After a failure it goes on where it was.
     public @Nullable List<ScannedEntry<K, V>> tryNext(MapContext<K, V> context, CallLink link) {
         List<ScannedEntry<K, V>> entries = new ArrayList<>();

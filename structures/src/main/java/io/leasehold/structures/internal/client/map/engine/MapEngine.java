@@ -5,6 +5,7 @@ import com.google.common.base.Suppliers;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.CallLink;
@@ -13,6 +14,7 @@ import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.map.called.CalledMap;
 import io.leasehold.structures.internal.client.map.called.MapCalls;
 import io.leasehold.structures.internal.client.map.change.MapPath;
+import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.onesided.MapSweeper;
 import io.leasehold.structures.internal.client.map.resize.Resizer;
@@ -49,6 +51,7 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     /// A handle that calls hardly ever needs it, and then does not even load its classes.
     private final Supplier<OneSided<K, V>> oneSided;
     private final MapPath<K, V> path;
+    private final @Nullable MappedReads<K, V> mapped;
 
     private record OneSided<K, V>(Resizer resizer, MapPath<K, V> path) {
         static <K, V> OneSided<K, V> of(MapContext<K, V> context) {
@@ -63,6 +66,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         calls = new MapCalls<>(context, link);
         oneSided = Suppliers.memoize(() -> OneSided.of(context));
         path = link.isChosen() ? new CalledMap<>(context, link, calls, this::oneSided) : oneSided();
+        HeapViewer viewer = link.viewerOf(context.memory());
+        mapped = viewer == null ? null : new MappedReads<>(context, viewer);
     }
 
     public static <K, V> MapEngine<K, V> of(MapContext<K, V> context) {
@@ -111,6 +116,18 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     /// The path that the attachment has chosen. The writes of a managed map need a [ManagedDriver] instead.
     public MapPath<K, V> path() {
         return path;
+    }
+
+    /// What a read tries before its [#path], if anything.
+    public @Nullable MappedReads<K, V> mapped() {
+        return mapped;
+    }
+
+    /// Gets a view now, and returns why reads are not all mapped, or `null`.
+    public @Nullable String obstacleToMapping() {
+        String obstacle = mapped != null ? mapped.obstacle()
+                : "mapped reads need AccessPath.AUTOMATIC, Protection.STRUCTURE, no near cache, and in a cluster a partitioned map";
+        return obstacle == null ? null : (link.isChosen() ? "by calls: " : "by one-sided verbs: ") + obstacle;
     }
 
     public MapCalls<K, V> calls() {

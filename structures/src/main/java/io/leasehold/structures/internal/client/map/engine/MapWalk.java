@@ -2,8 +2,11 @@ package io.leasehold.structures.internal.client.map.engine;
 
 import io.leasehold.structures.internal.client.map.called.CalledScan;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
+import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.onesided.MapScan;
 import io.leasehold.structures.internal.client.map.state.Directory;
+import io.leasehold.structures.internal.protocol.map.ScanPage;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,10 @@ public final class MapWalk<K, V> {
     /// The next entries; none if there are no more. After a failure the walk goes on where it was.
     public List<ScannedEntry<K, V>> next(MapEngine<K, V> map) {
         if (oneSided == null) {
+            List<ScannedEntry<K, V>> seen = tryMapped(map.mapped());
+            if (seen != null) {
+                return seen;
+            }
             List<ScannedEntry<K, V>> entries = called.tryNext(map.context(), map.link());
             if (entries != null) {
                 return entries;
@@ -29,5 +36,17 @@ public final class MapWalk<K, V> {
             directory = map.context().directory();
         }
         return oneSided.next(map.context().memory());
+    }
+
+    private @Nullable List<ScannedEntry<K, V>> tryMapped(@Nullable MappedReads<K, V> mapped) {
+        List<ScannedEntry<K, V>> entries = new ArrayList<>();
+        while (mapped != null && entries.isEmpty() && called.position() != ScanPage.END) {
+            int next = mapped.scan(called.position(), entries);
+            if (next < 0) {
+                return null;
+            }
+            called.skipTo(next);
+        }
+        return mapped == null ? null : entries;
     }
 }

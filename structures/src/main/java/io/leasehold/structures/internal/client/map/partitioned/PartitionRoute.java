@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
+import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.util.Map;
@@ -64,6 +65,12 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
     DirectMap<K, V> map() {
         DirectMap<K, V> known = map;
         return known != null ? known : onHandle(_ -> Objects.requireNonNull(map));
+    }
+
+    /// See [DirectMap#tryMapped]. Such reads take less time than handing them to another thread.
+    boolean tryMapped(MapStore.Changes<K, V> some) {
+        DirectMap<K, V> known = map;
+        return known != null && known.tryMapped(some.keys, some.changes, some.from, some.to);
     }
 
     Cell cell() {

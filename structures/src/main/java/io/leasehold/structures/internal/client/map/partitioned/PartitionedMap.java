@@ -41,9 +41,11 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
@@ -268,7 +270,8 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
             Change<V> change = all.changes.get(i);
             shares.get(partitionOf(change.keyBytes(codecs.keys(), all.keys.get(i)))).add(all.keys.get(i), change);
         }
-        onEach(IntStream.range(0, shares.size()).filter(i -> shares.get(i).to > 0).boxed().toList(),
+        onEach(IntStream.range(0, shares.size()).filter(i -> shares.get(i).to > 0 && !partitions.get(i).tryMapped(shares.get(i)))
+                .boxed().toList(),
                 i -> partitions.get(i).map().run(shares.get(i)));
     }
 
@@ -285,6 +288,14 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         LongAdder sum = new LongAdder();
         onEach(partitions, partition -> sum.add(partition.map().count()));
         return sum.sum();
+    }
+
+    @Override
+    public @Nullable String obstacleToMapping() {
+        Set<String> obstacles = new ConcurrentSkipListSet<>();
+        onEach(partitions, partition -> Optional.ofNullable(partition.map().obstacleToMapping())
+                .ifPresent(obstacle -> obstacles.add("at node " + partition.cell().node() + " " + obstacle)));
+        return obstacles.isEmpty() ? null : String.join("; ", obstacles);
     }
 
     /// Runs all steps at once and to their ends, and then throws the worst failure.

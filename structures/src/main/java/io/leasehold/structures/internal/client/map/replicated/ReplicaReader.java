@@ -160,6 +160,10 @@ public final class ReplicaReader {
         return rows;
     }
 
+    @Nullable String obstacleToMapping() {
+        return this.<@Nullable String>read(ReplicaTable::obstacleToMapping, _ -> "through the log");
+    }
+
     long count() {
         return read(ReplicaTable::count, deadline -> client.run(place, new Operation.Count(), NodeAnswer.Value.class, deadline).value());
     }

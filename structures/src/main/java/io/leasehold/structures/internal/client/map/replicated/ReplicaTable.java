@@ -14,6 +14,7 @@ import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
+import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.onesided.MapScan;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
@@ -23,7 +24,10 @@ import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.map.NewMap;
+import io.leasehold.structures.internal.format.map.ViewLookup;
+import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.retry.Pacing;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -60,19 +64,34 @@ public final class ReplicaTable implements AutoCloseable {
         // A cache that does not ask the node would miss the handle's own writes, which go through the log.
         NearCache cache = options.nearCache() instanceof NearCache.Within within ? NearCache.validated(within.maxEntries())
                 : options.nearCache();
-        RemoteHeap opened = session.openHeap(heap);
-        return new ReplicaTable(session, opened, options.withProtection(Protection.STRUCTURE).withNearCache(cache),
-                path == AccessPath.AUTOMATIC && !opened.prefersCalls() ? AccessPath.ONE_SIDED : path, OptionalInt.empty(), pacing);
+        return new ReplicaTable(session, session.openHeap(heap), options.withProtection(Protection.STRUCTURE).withNearCache(cache), path,
+                OptionalInt.empty(), pacing);
     }
 
+    private @Nullable MappedReads<byte[], byte[]> mapped() {
+        MapEngine<byte[], byte[]> map = handle.liveEngine();
+        return map == null ? null : map.mapped();
+    }
+
+    @SuppressWarnings("ReferenceEquality") // See ViewLookup.
     public byte @Nullable [] get(byte[] key) {
-        return handle.call(false, map -> map.path().get(key));
+        MappedReads<byte[], byte[]> mapped = mapped();
+        byte[] row = mapped != null && mapped.isReady(1) ? mapped.find(key, true, null) : ViewLookup.FAILED;
+        return row != ViewLookup.FAILED ? row : handle.call(false, map -> map.path().get(key));
+    }
+
+    /// See [MapEngine#obstacleToMapping].
+    @Nullable String obstacleToMapping() {
+        return handle.<@Nullable String>call(false, MapEngine::obstacleToMapping);
     }
 
     /// The row of each key, or `null`.
     public List<byte @Nullable []> getAll(List<byte[]> keys) {
         List<Change<byte[]>> gets = keys.stream().map(_ -> Change.get(MapCodecs.ROWS)).toList();
-        runAll(keys, gets);
+        MappedReads<byte[], byte[]> mapped = mapped();
+        if (mapped == null || !mapped.tryRead(keys, gets, 0, keys.size(), null)) {
+            runAll(keys, gets);
+        }
         return Lists.<Change<byte[]>, byte @Nullable []>transform(gets, Change::previous);
     }
 
@@ -105,7 +124,7 @@ public final class ReplicaTable implements AutoCloseable {
 
     /// A weakly consistent walk through the rows of a structure, which may go on in another copy. Not thread-safe.
     public static final class Scan {
-        private final int position;
+        private int position;
         private @Nullable ReplicaTable table;
         private @Nullable MapScan<byte[], byte[]> scan;
 
@@ -116,6 +135,17 @@ public final class ReplicaTable implements AutoCloseable {
 
         /// The next keys and rows; none at the end. After a failure the walk goes on where it was.
         public List<ScannedEntry<byte[], byte[]>> next(ReplicaTable copy) {
+            MappedReads<byte[], byte[]> mapped = scan == null ? copy.mapped() : null;
+            List<ScannedEntry<byte[], byte[]>> rows = new ArrayList<>();
+            for (int next; mapped != null && position != ScanPage.END && (next = mapped.scan(position, rows)) >= 0;) {
+                position = next;
+                if (!rows.isEmpty()) {
+                    return rows;
+                }
+            }
+            if (position == ScanPage.END) {
+                return rows;
+            }
             MapContext<byte[], byte[]> context = copy.handle.engine().context();
             MapScan<byte[], byte[]> current = scan == null ? new MapScan<>(context).from(position)
                     : copy.equals(table) ? scan : scan.on(context);

@@ -313,6 +313,11 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
+    public @Nullable String obstacleToMapping() {
+        return partitions.stream().map(partition -> partition.reader.obstacleToMapping()).filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    @Override
     public long count() {
         return partitions.stream().mapToLong(partition -> partition.reader.count()).sum();
     }

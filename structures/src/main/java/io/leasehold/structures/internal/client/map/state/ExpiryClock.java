@@ -72,7 +72,8 @@ public final class ExpiryClock {
             return false;
         }
         note();
-        return now() - instant >= 0;
+        // Only an expiry has to be remembered, so readers of live entries write no shared word.
+        return (nodeNanos.getAsLong() - instant >= 0 || latest.get() - instant >= 0) && now() - instant >= 0;
     }
 
     /// Notes that the map has entries that expire.

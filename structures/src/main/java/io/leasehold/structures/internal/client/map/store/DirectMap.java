@@ -18,11 +18,13 @@ import io.leasehold.structures.internal.client.map.engine.ManagedDriver;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.engine.MapWalk;
 import io.leasehold.structures.internal.client.map.engine.ReadReports;
+import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.format.map.ViewLookup;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.EventPage;
@@ -50,6 +52,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     private final EngineRunner<MapEngine<K, V>> calls;
     private final JanitorTimer<K, V> janitor;
     private final ReadReports<K, V> reports;
+    private final MappedReads.Hits hits;
     /// These are made once, so that reads and batches allocate nothing.
     private final BiFunction<MapEngine<K, V>, K, @Nullable V> get = this::read;
     private final BiFunction<MapEngine<K, V>, Changes<K, V>, Changes<K, V>> runBatch = this::run;
@@ -58,6 +61,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         this.calls = calls;
         janitor = new JanitorTimer<>(calls);
         reports = new ReadReports<>(calls);
+        hits = (isHit, hash) -> reports.add(isHit, hash, context().root().traits());
     }
 
     private MapPath<K, V> path(MapEngine<K, V> map) {
@@ -142,8 +146,33 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // See ViewLookup.
     public @Nullable V get(K key) {
+        MapEngine<K, V> map = handle().liveEngine();
+        MappedReads<K, V> mapped = map == null ? null : map.mapped();
+        if (map != null && mapped != null && mapped.isReady(1)) {
+            byte[] value = mapped.find(mapped.encode(key), true, hitsOf(map));
+            if (value != ViewLookup.FAILED) {
+                return value == null ? null : mapped.decode(value);
+            }
+        }
         return calls.<K, @Nullable V>call(key, get);
+    }
+
+    private MappedReads.@Nullable Hits hitsOf(MapEngine<K, V> map) {
+        return map.isCache() ? hits : null;
+    }
+
+    /// Carries out changes that only read from a view of the node's memory, as far as it can, and returns whether all are done.
+    public boolean tryMapped(List<K> keys, List<Change<V>> changes, int from, int to) {
+        MapEngine<K, V> map = handle().liveEngine();
+        MappedReads<K, V> mapped = map == null ? null : map.mapped();
+        return map != null && mapped != null && mapped.tryRead(keys, changes, from, to, hitsOf(map));
+    }
+
+    @Override
+    public @Nullable String obstacleToMapping() {
+        return calls.<@Nullable String>call(MapEngine::obstacleToMapping);
     }
 
     private @Nullable V read(MapEngine<K, V> map, K key) {
@@ -152,7 +181,8 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public Change<V> run(String operation, K key, Change<V> change) {
-        return calls.call(map -> path(map).run(operation, key, change));
+        return !change.writes() && tryMapped(List.of(key), List.of(change), 0, 1) ? change
+                : calls.call(map -> path(map).run(operation, key, change));
     }
 
     @Override
@@ -162,7 +192,9 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public void run(Changes<K, V> some) {
-        calls.call(some, runBatch);
+        if (!tryMapped(some.keys, some.changes, some.from, some.to)) {
+            calls.call(some, runBatch);
+        }
     }
 
     private Changes<K, V> run(MapEngine<K, V> map, Changes<K, V> some) {

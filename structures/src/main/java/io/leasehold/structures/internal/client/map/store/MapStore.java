@@ -49,6 +49,9 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
 
     long count();
 
+    /// Gets views of the nodes' memory now, and returns how and why some reads take another way, or `null`.
+    @Nullable String obstacleToMapping();
+
     /// Keeps the loads of a cache that are under way from being stored.
     default void endLoads() {
     }

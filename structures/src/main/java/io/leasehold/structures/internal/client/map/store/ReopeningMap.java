@@ -129,4 +129,9 @@ public final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
     public void close() {
         store.last().close();
     }
+
+    @Override
+    public @Nullable String obstacleToMapping() {
+        return store.<@Nullable String>apply(MapStore::obstacleToMapping);
+    }
 }
