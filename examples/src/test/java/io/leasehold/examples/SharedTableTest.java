@@ -1,0 +1,23 @@
+package io.leasehold.examples;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(240)
+final class SharedTableTest {
+    @Test
+    void readersMapTheTable_andAStrayWriteEndsOnlyItsOwnProcess() throws InterruptedException {
+        assertThat(QuickstartTest.printedBy(() -> {
+            try {
+                SharedTable.main(new String[0]);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        })).containsSubsequence("writes to the table's memory", "The kernel has refused that", "has checked", "has checked",
+                "All 100000 entries are intact");
+    }
+}
