@@ -102,7 +102,7 @@ public final class FileKeeper {
             for (int count = 0; count < response.files();) {
                 for (ViewFiles.Entry file : ViewFiles.receive(connection)) {
                     count++;
-                    if (response.isGrowing() || (file.serial() != 0 && kept.stream().anyMatch(one -> one.file.serial() == file.serial()))) {
+                    if (response.isGrowing() || kept.stream().anyMatch(one -> one.file.serial() == file.serial())) {
                         CLibrary.close(file.descriptor());
                     } else {
                         kept.add(new Kept(file, map(file, READ)));

@@ -17,76 +17,104 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// The files of one heap that a client has mapped. It keeps no descriptor. Not thread-safe.
 final class MappedFiles {
-    /// The process needs the rest of the 65,530 mappings that Linux allows by default. A blanked one counts until it is collected.
+    /// The process needs the rest of the 65,530 mappings that Linux allows by default.
     private static final int MAPPINGS_MAX = 16_384;
     private static final AtomicInteger MAPPINGS = new AtomicInteger();
+    /// A blanked mapping stays until the collector finds it, which in the old generation may take for ever.
+    private static final int BLANKED_MAX = 8192;
+    private static final AtomicInteger BLANKED = new AtomicInteger();
 
     private final Map<Long, Mapping> spaces = new HashMap<>();
-    private @Nullable MemorySegment reuses;
+    private @Nullable Mapping reuses;
     /// The node's clock is at most so far ahead of this process's. They tick alike, but a time namespace shifts them.
     private long leadNanos = Long.MAX_VALUE;
 
-    private record Mapping(MemorySegment pages, HeapView.Space space) {
+    private record Mapping(long serial, MemorySegment pages, HeapView.Space space, AtomicBoolean isBlank) {
+        static Mapping of(ViewFiles.Entry file) throws IOException {
+            if (MAPPINGS.get() >= MAPPINGS_MAX || file.bytes() < SystemPages.PAGE_BYTES || file.bytes() > ViewFiles.FILE_BYTES_MAX) {
+                throw new IOException("this process has " + MAPPINGS.get() + " mappings, and takes none of " + file.bytes() + " bytes");
+            }
+            AtomicBoolean isBlank = new AtomicBoolean();
+            MemorySegment pages = SystemPages.mapForReading(file.descriptor(), file.bytes(),
+                    () -> (isBlank.get() ? BLANKED : MAPPINGS).decrementAndGet());
+            MAPPINGS.incrementAndGet();
+            return new Mapping(file.serial(), pages,
+                    new HeapView.Space(file.address(), pages.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN)), isBlank);
+        }
+
+        void blank() {
+            isBlank.set(true);
+            MAPPINGS.decrementAndGet();
+            BLANKED.incrementAndGet();
+            SystemPages.blank(pages);
+        }
     }
 
-    /// Takes the files of a response, and lets go of all others. An earlier view is of no more use afterwards.
+    /// Takes the files of a response, and lets go of all others.
     ///
     /// @param askedNanos when the request left, which was before the node read its clock
-    /// @return `null` if the root is not among them yet
+    /// @return `null` if no part of the heap is among them yet
     HeapView.@Nullable Parts take(DescriptorSocket socket, Viewed response, long askedNanos) throws IOException {
-        MemorySegment page = null;
+        requireRoom();
         Set<Long> listed = new HashSet<>();
-        for (int count = 0; count < response.files();) {
+        while (listed.size() < response.files()) {
             List<ViewFiles.Entry> files = ViewFiles.receive(socket);
-            count += files.size();
             try {
                 for (ViewFiles.Entry file : files) {
-                    if (page == null) {
-                        page = map(file.descriptor(), Reuses.BYTES);
-                    } else if (listed.add(file.serial()) && !spaces.containsKey(file.serial())) {
-                        MemorySegment pages = map(file.descriptor(), file.bytes());
-                        spaces.put(file.serial(), new Mapping(pages,
-                                new HeapView.Space(file.address(), pages.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN))));
-                    }
+                    take(file, listed.isEmpty());
+                    listed.add(file.serial());
                 }
             } finally {
                 files.forEach(file -> SystemPages.close(file.descriptor()));
             }
         }
-        keepOnly(listed, page);
+        keepOnly(listed);
+        if (reuses == null || spaces.isEmpty()) {
+            return null;
+        }
         leadNanos = Math.min(leadNanos, response.nodeNanos() - askedNanos);
         long lead = leadNanos;
-        return page == null || spaces.isEmpty() ? null : new HeapView.Parts(spaces.values().stream().map(Mapping::space).toList(),
-                new Reuses(page.asByteBuffer()), response.layout(), () -> SystemClock.NANOS.getAsLong() + lead);
+        return new HeapView.Parts(spaces.values().stream().map(Mapping::space).toList(), new Reuses(reuses.space.bytes()),
+                response.layout(), () -> SystemClock.NANOS.getAsLong() + lead);
     }
 
-    private static MemorySegment map(int descriptor, long bytes) throws IOException {
-        if (MAPPINGS.get() >= MAPPINGS_MAX || bytes < 1 || bytes > ViewFiles.FILE_BYTES_MAX) {
-            throw new IOException("this process has " + MAPPINGS.get() + " mappings of nodes, and takes none of " + bytes + " bytes");
+    /// It asks for a collection as the JDK does when it has run out of mappings.
+    private static void requireRoom() throws IOException {
+        if (BLANKED.get() >= BLANKED_MAX) {
+            System.gc();
+            throw new IOException("this process waits for its collector to end " + BLANKED_MAX + " unused mappings");
         }
-        MemorySegment pages = SystemPages.mapForReading(descriptor, bytes, MAPPINGS::decrementAndGet);
-        MAPPINGS.incrementAndGet();
-        return pages;
     }
 
-    private void keepOnly(Set<Long> serials, @Nullable MemorySegment page) {
-        // This comes first, so that a thread which meets the zeros of another mapping does not believe them.
-        if (reuses != null) {
-            SystemPages.blank(reuses);
+    private void take(ViewFiles.Entry file, boolean isReuses) throws IOException {
+        if (isReuses && (reuses == null || reuses.serial != file.serial())) {
+            clear();
+            reuses = Mapping.of(file);
+        } else if (!isReuses && !spaces.containsKey(file.serial())) {
+            spaces.put(file.serial(), Mapping.of(file));
         }
-        reuses = page;
+    }
+
+    /// A thread that meets the zeros of a former space must not believe them. The node has changed the layout before it leaves a space out,
+    /// and otherwise the page that vouches for that layout goes first.
+    private void keepOnly(Set<Long> serials) {
+        if (reuses != null && !serials.contains(reuses.serial)) {
+            reuses.blank();
+            reuses = null;
+        }
         for (Long serial : List.copyOf(Sets.difference(spaces.keySet(), serials))) {
-            SystemPages.blank(Objects.requireNonNull(spaces.remove(serial)).pages);
+            Objects.requireNonNull(spaces.remove(serial)).blank();
         }
     }
 
     /// Lets go of all files.
     void clear() {
-        keepOnly(Set.of(), null);
+        keepOnly(Set.of());
     }
 }

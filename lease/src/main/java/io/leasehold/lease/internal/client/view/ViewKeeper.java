@@ -85,7 +85,7 @@ final class ViewKeeper {
             Outcome outcome = isClosed ? Outcome.without("the session has ended") : asking.apply(files);
             HeapView after = outcome.view();
             view = after;
-            if (after == null) {
+            if (after == null && !outcome.isGrowing()) {
                 files.clear();
             }
             boolean isNew = after != null && (before == null || hadEnded || after.spaceCount() != before.spaceCount());

@@ -90,6 +90,11 @@ final class PageMover {
         return host.bytes.asSlice(space.offset(), space.reservedBytes());
     }
 
+    /// A number that no file of this node has had.
+    long nextSerial() {
+        return ++lastSerial;
+    }
+
     /// The file that readers may get of a space, if it has one.
     @Nullable File fileOf(Allocation space) {
         return leaving.containsKey(space) ? null : shown.get(space);
@@ -234,7 +239,7 @@ final class PageMover {
                 int number = lingering.watch(fresh.file);
                 move(fresh, space);
                 entering.remove(space);
-                shown.put(space, new File(++lastSerial, fresh.file.descriptor(), number));
+                shown.put(space, new File(nextSerial(), fresh.file.descriptor(), number));
             } else if (fresh.file == null && leaving.containsKey(space)) {
                 move(fresh, space);
                 leaving.remove(space);

@@ -187,7 +187,7 @@ public final class ViewDesk {
             if (lack != null) {
                 return without(name, lack);
             }
-            shown.share();
+            shown.share(mover.get().nextSerial());
             timerQueue.cancel(tick);
             tickLater();
         }

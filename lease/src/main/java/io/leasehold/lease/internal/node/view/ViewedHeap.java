@@ -35,7 +35,7 @@ final class ViewedHeap {
     record Reader(String principal, BooleanSupplier admission) {
     }
 
-    private record SharedPage(SealedPages file, Reuses reuses) {
+    private record SharedPage(long serial, SealedPages file, Reuses reuses) {
     }
 
     ViewedHeap(NodeHeap heap, EngineHeapLock residence, long firstAddress) {
@@ -59,9 +59,9 @@ final class ViewedHeap {
     }
 
     /// Makes the page of its [Reuses] for other processes.
-    void share() throws IOException {
+    void share(long serial) throws IOException {
         SealedPages file = SealedPages.create(Reuses.BYTES);
-        page = new SharedPage(file, Reuses.beginIn(file.pages().asByteBuffer()));
+        page = new SharedPage(serial, file, Reuses.beginIn(file.pages().asByteBuffer()));
         residence.shareReuses(page.reuses);
     }
 
@@ -73,7 +73,7 @@ final class ViewedHeap {
     /// Its files, in the order of [ViewFiles].
     List<ViewFiles.Entry> files(PageMover mover) {
         List<ViewFiles.Entry> files = new ArrayList<>();
-        files.add(new ViewFiles.Entry(0, 0, Reuses.BYTES, Objects.requireNonNull(page).file.descriptor()));
+        files.add(new ViewFiles.Entry(Objects.requireNonNull(page).serial, 0, Reuses.BYTES, page.file.descriptor()));
         for (Allocation space : heap.spaces()) {
             PageMover.File file = mover.fileOf(space);
             if (file != null) {
