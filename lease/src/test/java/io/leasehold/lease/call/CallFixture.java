@@ -216,6 +216,11 @@ final class CallFixture implements AutoCloseable {
         }
 
         @Override
+        public void pauseWrites(MemorySegment range, Runnable action) {
+            throw new UnsupportedOperationException("these nodes have no engine, and so give no views");
+        }
+
+        @Override
         public MemorySegment allocateSparse(long bytes, Arena arena) {
             return software.allocateSparse(bytes, arena);
         }
