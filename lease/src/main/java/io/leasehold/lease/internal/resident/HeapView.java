@@ -39,6 +39,10 @@ public final class HeapView {
         public int at(long address) {
             return (int) (address - start);
         }
+
+        public boolean holds(long address, int lengthBytes) {
+            return address >= start && address - start <= bytes.capacity() - lengthBytes;
+        }
     }
 
     /// What a view consists of.
@@ -86,7 +90,7 @@ public final class HeapView {
             }
         }
         Space space = spaces[low];
-        return address - space.start <= space.bytes.capacity() - lengthBytes ? space : lack();
+        return space.holds(address, lengthBytes) ? space : lack();
     }
 
     private @Nullable Space lack() {

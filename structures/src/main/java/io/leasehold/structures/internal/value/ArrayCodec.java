@@ -48,4 +48,10 @@ public record ArrayCodec<T>(String name, Function<T, byte[]> toBytes, Function<b
         return codec instanceof DirectCodec<?> direct ? ((DirectCodec<T>) direct).fromBytes(bytes, at, length)
                 : codec.decode(MemorySegment.ofArray(bytes).asSlice(at, length));
     }
+
+    /// The value of an array that nobody else has, which may be that array.
+    @SuppressWarnings("unchecked") // That codec's values are arrays.
+    public static <T> T adopt(Codec<T> codec, byte[] bytes) {
+        return Codec.BYTES.equals(codec) ? (T) bytes : decode(codec, bytes, 0, bytes.length);
+    }
 }

@@ -28,24 +28,33 @@ public final class ViewLookup {
     private static final long NO_SLOT = 0;
     private static final long UNREADABLE = -1;
 
+    private final HeapView view;
     final SubtableShape shape;
+    /// It holds the directory of all but the largest maps.
+    private final @Nullable Space rootSpace;
     private final long depthAddress;
     private final long firstWord;
     private final LongPredicate isPast;
 
     /// @param isPast says whether an entry with this expiry has expired
-    public ViewLookup(MapRoot root, String keyCodec, String valueCodec, LongPredicate isPast) {
+    public ViewLookup(HeapView view, MapRoot root, String keyCodec, String valueCodec, LongPredicate isPast) {
+        this.view = view;
+        rootSpace = view.find(root.address(), Long.BYTES);
         shape = root.shape();
         depthAddress = root.depthAddress();
         firstWord = BlockBuffer.firstWord(KeyValueBlock.codecId(keyCodec), KeyValueBlock.codecId(valueCodec));
         this.isPast = isPast;
     }
 
+    public HeapView view() {
+        return view;
+    }
+
     /// Returns a copy of the key's value, `null` if it has none, or [#FAILED].
-    public byte @Nullable [] find(HeapView view, byte[] key, long hash, boolean withValue) {
+    public byte @Nullable [] find(byte[] key, long hash, boolean withValue) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             long since = view.begin();
-            byte[] value = lookUp(view, since, key, hash, withValue);
+            byte[] value = lookUp(since, key, hash, withValue);
             if (value != FAILED && view.isValid(since)) {
                 return value;
             }
@@ -53,8 +62,8 @@ public final class ViewLookup {
         return FAILED;
     }
 
-    private byte @Nullable [] lookUp(HeapView view, long since, byte[] key, long hash, boolean withValue) {
-        long subtable = subtableOf(view, hash);
+    private byte @Nullable [] lookUp(long since, byte[] key, long hash, boolean withValue) {
+        long subtable = subtableOf(hash);
         for (int hops = 0; hops <= HashBits.DEPTH_MAX; hops++) {
             Space index = view.find(subtable, shape.bytes());
             if (index == null) {
@@ -63,12 +72,12 @@ public final class ViewLookup {
             ByteBuffer words = index.bytes();
             int first = index.at(subtable) + SubtableShape.offset(shape.first(hash));
             int second = index.at(subtable) + SubtableShape.offset(shape.second(hash));
-            long slot = search(view, since, words, first, hash);
-            slot = slot != NO_SLOT ? slot : search(view, since, words, second, hash);
+            long slot = search(since, words, first, hash);
+            slot = slot != NO_SLOT ? slot : search(since, words, second, hash);
             // A word that is not frozen is the entry, whatever the headers say.
             long header = slot != NO_SLOT && !SlotWord.isFrozen(slot) ? 0 : foreignHeader(words, first, second, hash);
             if (header == 0) {
-                return slot == NO_SLOT ? null : slot == UNREADABLE ? FAILED : read(view, since, slot, key, withValue);
+                return slot == NO_SLOT ? null : slot == UNREADABLE ? FAILED : read(since, slot, key, withValue);
             }
             if (!HeaderWord.isMoved(header)) {
                 break;
@@ -79,31 +88,31 @@ public final class ViewLookup {
     }
 
     /// Returns where the directory says that the keys with `hash` are, or a negative number.
-    long subtableOf(HeapView view, long hash) {
+    long subtableOf(long hash) {
         long table = depthAddress;
-        long depth = wordAt(view, table);
+        long depth = wordAt(table);
         if (MapRoot.movedTo(depth) != 0) {
             table = MapRoot.movedTo(depth);
-            depth = wordAt(view, table);
+            depth = wordAt(table);
         }
         return depth < 0 || depth > HashBits.DEPTH_MAX ? -1
-                : MapRoot.entrySubtable(wordAt(view, MapRoot.entryAddress(table, HashBits.suffix(hash, (int) depth))));
+                : MapRoot.entrySubtable(wordAt(MapRoot.entryAddress(table, HashBits.suffix(hash, (int) depth))));
     }
 
     /// A word that the view lacks leads out of every heap.
-    private static long wordAt(HeapView view, long address) {
-        Space space = view.find(address, Long.BYTES);
+    private long wordAt(long address) {
+        Space space = rootSpace != null && rootSpace.holds(address, Long.BYTES) ? rootSpace : view.find(address, Long.BYTES);
         long word = space == null ? UNREADABLE : space.bytes().getLong(space.at(address));
         VarHandle.acquireFence();
         return word;
     }
 
     /// Returns the committed word of a combined bucket whose block has `hash`.
-    private long search(HeapView view, long since, ByteBuffer words, int combined, long hash) {
+    private long search(long since, ByteBuffer words, int combined, long hash) {
         int fingerprint = HashBits.fingerprint(hash);
-        for (int i = 1; i < SubtableShape.COMBINED_WORDS; i++) {
-            long slot = words.getLong(combined + i * Long.BYTES);
-            if (SlotWord.fingerprint(slot) == fingerprint && !SubtableShape.isHeader(i) && SlotWord.isCommitted(slot)) {
+        for (int left = candidates(words, combined, fingerprint); left != 0; left &= left - 1) {
+            long slot = words.getLong(combined + Integer.numberOfTrailingZeros(left) * Long.BYTES);
+            if (SlotWord.fingerprint(slot) == fingerprint && SlotWord.isCommitted(slot)) {
                 VarHandle.acquireFence();
                 long block = SlotWord.address(slot);
                 Space data = view.find(block, HEADER_BYTES);
@@ -122,6 +131,15 @@ public final class ViewLookup {
         return NO_SLOT;
     }
 
+    /// A bit for each slot of a combined bucket that has the fingerprint. The loop has no branch that depends on the words.
+    private static int candidates(ByteBuffer words, int combined, int fingerprint) {
+        int bits = 0;
+        for (int i = 0; i < SubtableShape.COMBINED_WORDS; i++) {
+            bits |= ((SlotWord.fingerprint(words.getLong(combined + i * Long.BYTES)) ^ fingerprint) - 1) >>> (Integer.SIZE - 1) << i;
+        }
+        return bits & ~(1 | 1 << SubtableShape.BUCKET_WORDS);
+    }
+
     /// Returns 0 if the key still lives in its four buckets, now that their slots have been read.
     private static long foreignHeader(ByteBuffer words, int first, int second, long hash) {
         VarHandle.acquireFence();
@@ -134,7 +152,7 @@ public final class ViewLookup {
         return 0;
     }
 
-    private byte @Nullable [] read(HeapView view, long since, long slot, byte[] key, boolean withValue) {
+    private byte @Nullable [] read(long since, long slot, byte[] key, boolean withValue) {
         long block = SlotWord.address(slot);
         Space data = view.find(block, HEADER_BYTES + key.length);
         byte[] head = data == null ? null : copyHead(data, slot, key.length);
@@ -145,17 +163,17 @@ public final class ViewLookup {
         long expiry = expiryOf(data, block);
         if (expiry != 0 && view.hasKeptBlock(block, since) && isPast.test(expiry)) {
             // A later entry may have come before this one expired.
-            return isStillStored(view, since, slot, data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET)) ? null : FAILED;
+            return isStillStored(since, slot, data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET)) ? null : FAILED;
         }
         byte[] value = withValue ? copyValue(data, block, key.length) : PRESENT;
         return value != null && view.hasKeptBlock(block, since) ? value : FAILED;
     }
 
-    private boolean isStillStored(HeapView view, long since, long slot, long hash) {
-        long subtable = subtableOf(view, hash);
+    private boolean isStillStored(long since, long slot, long hash) {
+        long subtable = subtableOf(hash);
         Space index = view.find(subtable, shape.bytes());
         return index != null && !SlotWord.isFrozen(slot) && IntStream.of(shape.first(hash), shape.second(hash))
-                .anyMatch(combined -> search(view, since, index.bytes(), index.at(subtable) + SubtableShape.offset(combined), hash) == slot)
+                .anyMatch(combined -> search(since, index.bytes(), index.at(subtable) + SubtableShape.offset(combined), hash) == slot)
                 && view.hasKeptBlock(SlotWord.address(slot), since);
     }
 

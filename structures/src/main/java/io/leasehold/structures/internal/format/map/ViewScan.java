@@ -22,15 +22,15 @@ public final class ViewScan {
     /// A subtable with more is read in parts.
     private static final int BYTES_MAX = 1 << 20;
     private static final int ATTEMPTS = 3;
+    private static final int ANY_POSITION = -1;
+    private static final int UNREADABLE = -2;
 
     private final ViewLookup lookup;
     private final HeapView view;
     private final Space index;
     private final int subtable;
     private final long[] slots;
-    private final long[] hashes;
     private final List<Found> found = new ArrayList<>();
-    private boolean isInParts;
     private long foundBytes;
 
     /// An entry, which may have expired.
@@ -44,22 +44,22 @@ public final class ViewScan {
     public record Part(List<Found> entries, int next) {
     }
 
-    private ViewScan(ViewLookup lookup, HeapView view, Space index, long address) {
+    private ViewScan(ViewLookup lookup, Space index, long address) {
         this.lookup = lookup;
-        this.view = view;
+        view = lookup.view();
         this.index = index;
         subtable = index.at(address);
         slots = new long[lookup.shape.words()];
-        hashes = new long[slots.length];
     }
 
     /// Returns `null` if the view lacks something, the subtable is being split, or writers keep disturbing the read.
-    public static @Nullable Part read(ViewLookup lookup, HeapView view, int position) {
+    public static @Nullable Part read(ViewLookup lookup, int position) {
+        HeapView view = lookup.view();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             long since = view.begin();
-            long address = lookup.subtableOf(view, HashBits.position(position));
+            long address = lookup.subtableOf(HashBits.position(position));
             Space index = view.find(address, lookup.shape.bytes());
-            Part part = index == null ? null : new ViewScan(lookup, view, index, address).read(position);
+            Part part = index == null ? null : new ViewScan(lookup, index, address).read(position);
             if (part != null && view.isValid(since)) {
                 return part;
             }
@@ -79,68 +79,88 @@ public final class ViewScan {
         if (!HeaderWord.isLive(header) || depth > HashBits.DEPTH_MAX || !HeaderWord.admits(header, HashBits.position(from))) {
             return null;
         }
-        int next = (from | ((1 << (HashBits.DEPTH_MAX - depth)) - 1)) + 1;
-        long[] order = select(header, from);
-        for (int i = 0; order != null && i < order.length; i++) {
+        int span = 1 << (HashBits.DEPTH_MAX - depth);
+        int next = (from | (span - 1)) + 1;
+        long[] order = selectAll(depth == 0);
+        boolean isInParts = from % span != 0 || bytesOf(order) > BYTES_MAX;
+        if (isInParts && !orderByPosition(order, header)) {
+            return null;
+        }
+        for (int i = 0; i < order.length; i++) {
             int position = (int) (order[i] >>> Integer.SIZE);
-            if (foundBytes > BYTES_MAX && position != order[i - 1] >>> Integer.SIZE) {
+            if (isInParts && foundBytes > BYTES_MAX && position != order[i - 1] >>> Integer.SIZE) {
                 next = position;
                 break;
             }
-            if (!take((int) order[i])) {
+            if ((!isInParts || position >= from) && !take((int) order[i], header, isInParts ? position : ANY_POSITION)) {
                 return null;
             }
         }
-        return order != null && isWhole(header) ? new Part(found, next) : null;
+        return isWhole(header) ? new Part(found, next) : null;
     }
 
-    /// Returns the index of each entry that is due in the lower half, and in the upper what it is ordered by.
-    private long @Nullable [] select(long header, int from) {
+    /// Returns the index of each entry in the lower half of a word. A map's only subtable goes by fingerprints, so that all paths show a
+    /// small map alike.
+    private long[] selectAll(boolean isOnly) {
         long[] order = new long[slots.length];
         int count = 0;
-        long bytes = 0;
         for (int i = 0; i < slots.length; i++) {
-            if (!SubtableShape.isHeader(i) && !readHash(i, header)) {
-                return null;
-            }
-            if (slots[i] != 0 && HashBits.position(hashes[i]) >= from) {
-                order[count++] = ((long) HashBits.position(hashes[i]) << Integer.SIZE) | i;
-                bytes += SlotWord.units(slots[i]) == SlotWord.LARGE ? Integer.MAX_VALUE : (long) SlotWord.units(slots[i]) * Memory.GRANULE;
+            slots[i] = index.bytes().getLong(subtable + i * Long.BYTES);
+            if (!SubtableShape.isHeader(i) && SlotWord.isCommitted(slots[i])) {
+                order[count++] = ((long) SlotWord.fingerprint(slots[i]) << Integer.SIZE) | i;
             }
         }
-        // A map's only subtable goes by fingerprints, so that all paths show a small map alike.
-        boolean isOnly = HeaderWord.depth(header) == 0;
-        for (int i = 0; bytes <= BYTES_MAX && i < count; i++) {
-            order[i] = (isOnly ? (long) SlotWord.fingerprint(slots[(int) order[i]]) << Integer.SIZE : 0) | (int) order[i];
-        }
-        if (isOnly || bytes > BYTES_MAX) {
+        if (isOnly) {
             Arrays.sort(order, 0, count);
         }
-        isInParts = bytes > BYTES_MAX;
         return Arrays.copyOf(order, count);
     }
 
-    private boolean readHash(int at, long header) {
+    private long bytesOf(long[] order) {
+        long bytes = 0;
+        for (long entry : order) {
+            int units = SlotWord.units(slots[(int) entry]);
+            bytes += units == SlotWord.LARGE ? Integer.MAX_VALUE : (long) units * Memory.GRANULE;
+        }
+        return bytes;
+    }
+
+    /// Puts each entry's position in the upper half, or -1 if its slot has been emptied.
+    private boolean orderByPosition(long[] order, long header) {
+        for (int i = 0; i < order.length; i++) {
+            int position = positionOf((int) order[i], header);
+            if (position == UNREADABLE) {
+                return false;
+            }
+            order[i] = ((long) position << Integer.SIZE) | (int) order[i];
+        }
+        Arrays.sort(order);
+        return true;
+    }
+
+    private int positionOf(int at, long header) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             long since = view.begin();
             long slot = word(at);
             if (!SlotWord.isCommitted(slot)) {
-                return true;
+                return -1;
             }
             long block = SlotWord.address(slot);
             Space data = view.find(block, HEADER_BYTES);
-            long hash = data == null ? 0 : data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET);
+            long hash = data == null ? 0 : hashOf(data, block);
             if (data != null && view.hasKeptBlock(block, since) && HeaderWord.admits(header, hash)) {
-                slots[at] = slot;
-                hashes[at] = hash;
-                return true;
+                return HashBits.position(hash);
             }
         }
-        return false;
+        return UNREADABLE;
     }
 
-    /// Adds the entry of a slot, unless its key has left meanwhile.
-    private boolean take(int at) {
+    private static long hashOf(Space data, long block) {
+        return data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET);
+    }
+
+    /// Adds the entry of a slot, unless the slot has been emptied meanwhile, or has got a key of another position than the one asked for.
+    private boolean take(int at, long header, int position) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             long since = view.begin();
             long slot = word(at);
@@ -150,11 +170,11 @@ public final class ViewScan {
             long block = SlotWord.address(slot);
             Space data = view.find(block, HEADER_BYTES);
             Found entry = data == null ? null : copy(data, slot);
-            boolean isSame = data != null && data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET) == hashes[at];
-            if (entry != null && view.hasKeptBlock(block, since)) {
-                if (isSame) {
+            long hash = data == null ? 0 : hashOf(data, block);
+            if (entry != null && view.hasKeptBlock(block, since) && HeaderWord.admits(header, hash)) {
+                if (position == ANY_POSITION || position == HashBits.position(hash)) {
                     found.add(entry);
-                    foundBytes += isInParts ? entry.head.length + entry.value.length : 0;
+                    foundBytes += entry.head.length + entry.value.length;
                 }
                 return true;
             }
@@ -173,13 +193,14 @@ public final class ViewScan {
 
     /// Confirms that no bucket has moved. If a slot has changed, a key may have been met in two, and is kept once.
     private boolean isWhole(long header) {
+        VarHandle.acquireFence();
         boolean hasChanged = false;
         for (int i = 0; i < slots.length; i++) {
-            long word = word(i);
+            long word = index.bytes().getLong(subtable + i * Long.BYTES);
             if (SubtableShape.isHeader(i) && word != header) {
                 return false;
             }
-            hasChanged |= slots[i] != 0 && slots[i] != word;
+            hasChanged |= slots[i] != word;
         }
         if (hasChanged) {
             Set<ByteBuffer> keys = new HashSet<>();

@@ -343,6 +343,18 @@ public final class Change<V> implements Intent<V> {
         return action;
     }
 
+    /// As [#present], for an array that nobody else has.
+    public Action presentAs(byte[] bytes) {
+        if (expected != null || keepsEncoding || !readsValue()) {
+            return presentIn(bytes, 0, bytes.length);
+        }
+        wasPresent = true;
+        previousBytes = bytes.length;
+        previous = ArrayCodec.adopt(codec, bytes);
+        action = kind.action(true);
+        return action;
+    }
+
     @Override
     public Action absent() {
         wasPresent = false;

@@ -20,6 +20,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /// It sends them in batches. Usually they only guide the eviction, so no read waits for that: while a batch is full, further hits are only
 /// counted. Where entries expire after access, a report keeps them alive. It then neither depends on the application's scheduler, nor is it
 /// dropped: a reader sends a full batch itself, and one that fails is sent again.
+///
+/// A reader that only hits adds nothing to the cache. It sends one short batch as a sample now and then, so that the node's work does not
+/// grow with its speed.
 final class HitReporter<K, V> {
     private static final System.Logger LOG = System.getLogger(HitReporter.class.getName());
     private static final int BATCH_HITS = 256;
@@ -40,7 +43,9 @@ final class HitReporter<K, V> {
     private volatile int failures;
     // Guarded by this.
     private long[] hashes = {};
+    private int sampled;
     private int hits;
+    private boolean isFull;
     private int misses;
     private boolean isScheduled;
 
@@ -71,7 +76,8 @@ final class HitReporter<K, V> {
         } else {
             misses++;
         }
-        if (isHit && hits == BATCH_HITS && failures == 0) {
+        if (hits >= BATCH_HITS && !isFull && failures == 0 && (misses > 0 || idle.get() > 0)) {
+            isFull = true;
             sendSoon();
         } else {
             sendAfter(idle.get() > 0 ? Math.min(DELAY_NANOS, idle.get() / IDLE_PART) : DELAY_NANOS);
@@ -80,9 +86,9 @@ final class HitReporter<K, V> {
     }
 
     private void addHit(long hash) {
-        if (hits < ManagedProtocol.HITS_MAX) {
-            hashes = Longs.ensureCapacity(hashes, hits + 1, hits);
-            hashes[hits] = hash;
+        if (sampled < (misses > 0 || idle.get() > 0 ? ManagedProtocol.HITS_MAX : BATCH_HITS)) {
+            hashes = Longs.ensureCapacity(hashes, sampled + 1, sampled);
+            hashes[sampled++] = hash;
         }
         hits++;
     }
@@ -136,7 +142,9 @@ final class HitReporter<K, V> {
     }
 
     private synchronized Batch take() {
-        Batch batch = new Batch(hits, misses, Arrays.copyOf(hashes, Math.min(hits, ManagedProtocol.HITS_MAX)));
+        Batch batch = new Batch(hits, misses, Arrays.copyOf(hashes, sampled));
+        sampled = 0;
+        isFull = false;
         hits = 0;
         misses = 0;
         isScheduled = false;

@@ -2,7 +2,6 @@ package io.leasehold.structures.internal.client.map.mapped;
 
 import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.HeapViewer;
-import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
@@ -27,16 +26,13 @@ public final class MappedReads<K, V> {
 
     private final MapContext<K, V> context;
     private final HeapViewer viewer;
-    private volatile @Nullable Reader reader;
+    private volatile @Nullable ViewLookup lookup;
     /// Threads may lose each other's counts, which only delays the view.
     private int reads;
 
     /// Learns of each `get` that the node has not seen.
     public interface Hits {
         void note(boolean isHit, long hash);
-    }
-
-    private record Reader(HeapView view, ViewLookup lookup) {
     }
 
     public MappedReads(MapContext<K, V> context, HeapViewer viewer) {
@@ -48,13 +44,13 @@ public final class MappedReads<K, V> {
     public @Nullable String obstacle() {
         String obstacle = viewer.obstacle();
         reads = READS_BEFORE_VIEW;
-        Reader _ = replace(null);
+        ViewLookup _ = replace(null);
         return obstacle;
     }
 
     /// Counts reads that are about to begin, and returns whether they should be tried here.
     public boolean isReady(int count) {
-        if (reader != null) {
+        if (lookup != null) {
             return true;
         }
         if (reads < READS_BEFORE_VIEW) {
@@ -64,21 +60,21 @@ public final class MappedReads<K, V> {
         return !viewer.isHopeless() && replace(null) != null;
     }
 
-    private @Nullable Reader replace(@Nullable Reader failed) {
-        HeapView view = viewer.afterMiss(failed == null ? null : failed.view);
-        if (failed != null && failed.view.equals(view)) {
+    private @Nullable ViewLookup replace(@Nullable ViewLookup failed) {
+        HeapView view = viewer.afterMiss(failed == null ? null : failed.view());
+        if (failed != null && failed.view().equals(view)) {
             return null;
         }
-        Reader next = view == null ? null : new Reader(view, new ViewLookup(context.root(), context.codecs().keys().name(),
-                context.codecs().values().name(), context.expiry()::isPast));
-        reader = next;
+        ViewLookup next = view == null ? null : new ViewLookup(view, context.root(), context.codecs().keys().name(),
+                context.codecs().values().name(), context.expiry()::isPast);
+        lookup = next;
         return next;
     }
 
     /// Returns the encoded value, `null` if there is none, or [ViewLookup#FAILED].
     public byte @Nullable [] find(byte[] key, boolean withValue, @Nullable Hits hits) {
         long hash = context.hasher().hashBytesToLong(key);
-        Reader used = reader;
+        ViewLookup used = lookup;
         byte[] value = find(used, key, hash, withValue);
         if (value == ViewLookup.FAILED) {
             value = find(replace(used), key, hash, withValue);
@@ -89,9 +85,9 @@ public final class MappedReads<K, V> {
         return value;
     }
 
-    private static byte @Nullable [] find(@Nullable Reader used, byte[] key, long hash, boolean withValue) {
+    private static byte @Nullable [] find(@Nullable ViewLookup used, byte[] key, long hash, boolean withValue) {
         try {
-            return used == null ? ViewLookup.FAILED : used.lookup.find(used.view, key, hash, withValue);
+            return used == null ? ViewLookup.FAILED : used.find(key, hash, withValue);
         } catch (IllegalStateException _) {
             // A node in this JVM has closed.
             return ViewLookup.FAILED;
@@ -103,10 +99,8 @@ public final class MappedReads<K, V> {
     }
 
     /// Decodes what [#find] has returned, which nobody else has.
-    @SuppressWarnings("unchecked") // That codec's values are arrays.
     public V decode(byte[] value) {
-        Codec<V> codec = context.codecs().values();
-        return codec.equals(Codec.BYTES) ? (V) value : ArrayCodec.decode(codec, value, 0, value.length);
+        return ArrayCodec.adopt(context.codecs().values(), value);
     }
 
     /// Carries out the changes from `from` to before `to` if they only read, and returns whether all are done.
@@ -115,30 +109,30 @@ public final class MappedReads<K, V> {
             return false;
         }
         boolean areDone = true;
-        for (int i = from; i < to; i++) {
-            areDone &= changes.get(i).isDone() || tryRead(keys.get(i), changes.get(i), hits);
+        try {
+            for (int i = from; i < to; i++) {
+                areDone &= changes.get(i).isDone() || tryRead(keys.get(i), changes.get(i), hits);
+            }
+        } catch (RuntimeException _) {
+            // The usual path meets a codec's failure too, and knows how to report it for a batch.
+            return false;
         }
         return areDone;
     }
 
     private boolean tryRead(K key, Change<V> change, @Nullable Hits hits) {
-        try {
-            byte[] value = find(change.keyBytes(context.codecs().keys(), key), change.readsValue(), hits);
-            if (value == ViewLookup.FAILED) {
-                return false;
-            }
-            Action _ = value == null ? change.absent() : change.presentIn(value, 0, value.length);
-        } catch (RuntimeException _) {
-            // The usual path meets the codec's failure too, and knows how to report it for a batch.
+        byte[] value = find(change.keyBytes(context.codecs().keys(), key), change.readsValue(), hits);
+        if (value == ViewLookup.FAILED) {
             return false;
         }
+        Action _ = value == null ? change.absent() : change.presentAs(value);
         change.done();
         return true;
     }
 
     /// Adds the live entries from a position of a scan to the end of its subtable at most, and returns the next position, or -1.
     public int scan(int position, List<ScannedEntry<K, V>> entries) {
-        Reader used = isReady(READS_BEFORE_VIEW / 4) ? reader : null;
+        ViewLookup used = isReady(READS_BEFORE_VIEW / 4) ? lookup : null;
         ViewScan.Part part = scan(used, position);
         if (part == null && used != null) {
             part = scan(replace(used), position);
@@ -158,9 +152,9 @@ public final class MappedReads<K, V> {
         return part.next();
     }
 
-    private static ViewScan.@Nullable Part scan(@Nullable Reader used, int position) {
+    private static ViewScan.@Nullable Part scan(@Nullable ViewLookup used, int position) {
         try {
-            return used == null ? null : ViewScan.read(used.lookup, used.view, position);
+            return used == null ? null : ViewScan.read(used, position);
         } catch (IllegalStateException _) {
             return null;
         }
