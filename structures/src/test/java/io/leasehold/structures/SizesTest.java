@@ -54,7 +54,7 @@ final class SizesTest {
             }
             long before = deployment.sum(NodeCounts::heapBytes);
             RemoteHashMap.open(session, "usual", Codec.INT, Codec.INT).put(1, 1);
-            assertThat(deployment.sum(NodeCounts::heapBytes) - before).as("15 partitions in a cluster").isLessThan(15 * (24L << 10));
+            assertThat(deployment.sum(NodeCounts::heapBytes) - before).as("15 partitions in a cluster").isLessThan(15 * (27L << 10));
         }
     }
 

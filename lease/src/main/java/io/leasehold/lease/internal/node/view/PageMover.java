@@ -217,7 +217,7 @@ final class PageMover {
             SealedPages file = enters ? SealedPages.create(space.reservedBytes()) : null;
             prepared.set(new Fresh(file != null ? file.pages() : SystemPages.allocate(space.reservedBytes()), file));
             host.controlThread.execute(() -> finish(space));
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             host.controlThread.execute(() -> fail(e));
         }
         if (isClosed) {
@@ -274,7 +274,7 @@ final class PageMover {
     }
 
     /// The next poll tries again to move what is leaving.
-    private void fail(IOException cause) {
+    private void fail(Exception cause) {
         if (failure == null) {
             LOG.log(leaving.isEmpty() ? Level.WARNING : Level.ERROR, leaving.isEmpty() ? "the node cannot map a heap, so its readers call"
                     : "the node cannot take a heap from readers whose right has ended, and keeps trying", cause);

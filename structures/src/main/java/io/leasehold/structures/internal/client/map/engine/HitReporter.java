@@ -21,12 +21,13 @@ import java.util.concurrent.locks.ReentrantLock;
 /// counted. Where entries expire after access, a report keeps them alive. It then neither depends on the application's scheduler, nor is it
 /// dropped: a reader sends a full batch itself, and one that fails is sent again.
 ///
-/// A reader that only hits adds nothing to the cache. It sends one short batch as a sample now and then, so that the node's work does not
-/// grow with its speed.
+/// A reader that only hits adds nothing to the cache. If it overflows a batch, it sends one as a sample now and then, so that the node's
+/// work does not grow with its speed.
 final class HitReporter<K, V> {
     private static final System.Logger LOG = System.getLogger(HitReporter.class.getName());
     private static final int BATCH_HITS = 256;
     private static final long DELAY_NANOS = 20_000_000;
+    private static final long SAMPLE_NANOS = 250_000_000;
     /// Half of the slack that the node gives an idle entry.
     private static final int IDLE_PART = 32;
     private static final int FAILURES_MAX = 50;
@@ -46,6 +47,7 @@ final class HitReporter<K, V> {
     private int sampled;
     private int hits;
     private boolean isFull;
+    private boolean isSampling;
     private int misses;
     private boolean isScheduled;
 
@@ -80,13 +82,13 @@ final class HitReporter<K, V> {
             isFull = true;
             sendSoon();
         } else {
-            sendAfter(idle.get() > 0 ? Math.min(DELAY_NANOS, idle.get() / IDLE_PART) : DELAY_NANOS);
+            sendAfter(idle.get() > 0 ? Math.min(DELAY_NANOS, idle.get() / IDLE_PART) : isSampling ? SAMPLE_NANOS : DELAY_NANOS);
         }
         return true;
     }
 
     private void addHit(long hash) {
-        if (sampled < (misses > 0 || idle.get() > 0 ? ManagedProtocol.HITS_MAX : BATCH_HITS)) {
+        if (sampled < ManagedProtocol.HITS_MAX) {
             hashes = Longs.ensureCapacity(hashes, sampled + 1, sampled);
             hashes[sampled++] = hash;
         }
@@ -143,6 +145,7 @@ final class HitReporter<K, V> {
 
     private synchronized Batch take() {
         Batch batch = new Batch(hits, misses, Arrays.copyOf(hashes, sampled));
+        isSampling = hits > sampled;
         sampled = 0;
         isFull = false;
         hits = 0;
