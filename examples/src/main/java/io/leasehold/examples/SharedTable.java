@@ -3,7 +3,6 @@ package io.leasehold.examples;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.ReadPath;
 import io.leasehold.structures.RemoteHashMap;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -38,7 +37,7 @@ public final class SharedTable {
             return;
         }
         try (Leasehold client = Leasehold.connect(args[1]); RemoteHashMap<Integer, Long> prices = prices(client)) {
-            ReadPath path = prices.readPath();
+            RemoteHashMap.ReadPath path = prices.readPath();
             Preconditions.checkState(path.isMapped(), "this process reads %s", path);
             if (args[0].equals("reader")) {
                 read(prices);

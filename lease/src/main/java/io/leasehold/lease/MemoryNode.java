@@ -18,6 +18,7 @@ import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.view.ViewSocket;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
@@ -135,8 +136,9 @@ public final class MemoryNode implements AutoCloseable {
             SecureRandom secret = new SecureRandom();
             NodeRoster.Self self = new NodeRoster.Self(options.node(), newEpoch(secret), settings.clusterName(),
                     settings.stated(fabric.listener().address()), replication instanceof DurableIdentity durable ? durable : null);
-            NodeControl control = new NodeControl(options, new NodeControl.Layout(settings.pools(), settings.mapsReads()), self,
-                    new SplittableRandom(secret.nextLong()), fabric, new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
+            NodeControl.Setup setup = new NodeControl.Setup(settings.pools(), settings.mapsReads(), SystemClock.NANOS);
+            NodeControl control = new NodeControl(options, setup, self, new SplittableRandom(secret.nextLong()), fabric,
+                    new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
             ViewSocket.awaitPredecessor(options.device().sharedMemoryDirectory(), fabric.listener().address().port());
             control.start();
             ready.complete(control);

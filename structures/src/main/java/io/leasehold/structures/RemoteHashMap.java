@@ -531,4 +531,24 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     private K key(@Nullable Object key) {
         return (K) Objects.requireNonNull(key, "key");
     }
+
+    /// How a handle's reads reach their entries, and why. Immutable.
+    public static final class ReadPath {
+        private final @Nullable String obstacle;
+
+        private ReadPath(@Nullable String obstacle) {
+            this.obstacle = obstacle;
+        }
+
+        /// Whether the reading thread itself loads all entries from the node's memory, which it maps read-only or has in its own JVM.
+        public boolean isMapped() {
+            return obstacle == null;
+        }
+
+        /// `mapped`, or the other way and the reason for it. The text is for people, and may change.
+        @Override
+        public String toString() {
+            return obstacle == null ? "mapped" : obstacle;
+        }
+    }
 }

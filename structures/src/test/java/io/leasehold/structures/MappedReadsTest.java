@@ -83,7 +83,7 @@ public final class MappedReadsTest implements RunSeed.Reported {
 
     private <V> RemoteHashMap<Integer, V> mapped(Codec<V> values) {
         RemoteHashMap<Integer, V> map = client.map("map", Codec.INT, values).timeout(TestCluster.LONG).open();
-        assertThat(map.readPath()).hasToString("mapped").matches(ReadPath::isMapped);
+        assertThat(map.readPath()).hasToString("mapped").matches(RemoteHashMap.ReadPath::isMapped);
         return map;
     }
 

@@ -212,9 +212,9 @@ final class ArchitectureTest {
         assertThat(usersOf(target -> target.getFullName().endsWith(".SystemClock.NANOS"))).map(user -> user.replaceAll(".*\\.", ""))
                 .containsExactlyInAnyOrder("Batch", "Budget", "Catalogue", "ChainPath", "ChainRunner", "ChainWaiter", "ClientCall",
                         "Cluster", "ClusterNames", "ClusterNodes", "Connector", "ControlCall", "ControlChannel", "Fence", "LeaseWord",
-                        "LoopBack", "Membership", "NodeCalls", "NodeMetrics", "NodeOptions", "Recovery", "Resizing", "SessionCalls",
-                        "SessionCore", "SessionLife", "SessionOptions", "SessionTable", "SingleOperations", "SparePairs", "SystemClock",
-                        "WaitPolicy", "WordWatcher");
+                        "LoopBack", "Membership", "MemoryNode", "NodeCalls", "NodeMetrics", "NodeOptions", "Recovery", "Resizing",
+                        "SessionCalls", "SessionCore", "SessionLife", "SessionOptions", "SessionTable", "SingleOperations", "SparePairs",
+                        "SystemClock", "WaitPolicy", "WordWatcher");
     }
 
     private static List<String> usersOf(Predicate<AccessTarget> wanted) {

@@ -77,14 +77,14 @@ public final class NodeControl implements ControlLoop.Turns {
     private long tidyNanos = Long.MAX_VALUE;
     private final List<Runnable> due = new ArrayList<>();
 
-    /// What a node takes of its settings.
+    /// What a node has beyond its options.
     ///
     /// @param mapsReads whether readers in other processes may map heaps
-    public record Layout(List<PoolSize> pools, boolean mapsReads) {
+    public record Setup(List<PoolSize> pools, boolean mapsReads, LongSupplier systemClock) {
     }
 
     /// @param chance unknown to clients
-    public NodeControl(NodeOptions options, Layout layout, NodeRoster.Self self, RandomGenerator chance, NodeFabric fabric,
+    public NodeControl(NodeOptions options, Setup setup, NodeRoster.Self self, RandomGenerator chance, NodeFabric fabric,
             Ledger ledger, InstantSource wallClock, @Nullable CallProvider replication) {
         this.ledger = ledger;
         epoch = self.epoch();
@@ -95,14 +95,14 @@ public final class NodeControl implements ControlLoop.Turns {
         reviewedNanos = clock.getAsLong();
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), layout.pools, fabric.parts().size(), chance),
+        memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), setup.pools, fabric.parts().size(), chance),
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
         authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, timerQueue);
         memory.onIdentify(new UnusedLocks(memory, timerQueue, clock, wallClock)::opened);
-        views = new ViewDesk(new ViewDesk.Host(options, layout.mapsReads, fabric, memory.memory(), loop::tell, timerQueue,
-                chance.nextLong()), authoriser);
+        views = new ViewDesk(new ViewDesk.Host(options, setup.mapsReads, setup.systemClock, fabric, memory.memory(), loop::tell,
+                timerQueue, chance.nextLong()), authoriser);
         memory.pageHeaps(views::wantsPages);
         memory.onDestroy(heap -> {
             views.forget(heap);

@@ -5,7 +5,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Viewed;
 import io.leasehold.lease.internal.protocol.ViewFiles;
 import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.Reuses;
-import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.pages.DescriptorSocket;
 import io.leasehold.rdma.internal.pages.SystemPages;
 import java.io.IOException;
@@ -19,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The files of one heap that a client has mapped. It keeps no descriptor. Not thread-safe.
@@ -30,6 +30,7 @@ final class MappedFiles {
     private static final int BLANKED_MAX = 8192;
     private static final AtomicInteger BLANKED = new AtomicInteger();
 
+    private final LongSupplier clock;
     private final Map<Long, Mapping> spaces = new HashMap<>();
     private @Nullable Mapping reuses;
     /// The node's clock is at most so far ahead of this process's. They tick alike, but a time namespace shifts them.
@@ -54,6 +55,10 @@ final class MappedFiles {
             BLANKED.incrementAndGet();
             SystemPages.blank(pages);
         }
+    }
+
+    MappedFiles(LongSupplier clock) {
+        this.clock = clock;
     }
 
     /// Takes the files of a response, and lets go of all others.
@@ -81,7 +86,7 @@ final class MappedFiles {
         leadNanos = Math.min(leadNanos, response.nodeNanos() - askedNanos);
         long lead = leadNanos;
         return new HeapView.Parts(spaces.values().stream().map(Mapping::space).toList(), new Reuses(reuses.space.bytes()),
-                response.layout(), () -> SystemClock.NANOS.getAsLong() + lead);
+                response.layout(), () -> clock.getAsLong() + lead);
     }
 
     /// It asks for a collection as the JDK does when it has run out of mappings.

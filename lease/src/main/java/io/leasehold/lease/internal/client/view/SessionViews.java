@@ -8,9 +8,6 @@ import io.leasehold.lease.internal.protocol.ViewFiles;
 import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry;
-import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
-import io.leasehold.lease.internal.time.SystemClock;
-import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.internal.pages.DescriptorSocket;
 import io.leasehold.rdma.internal.pages.SystemPages;
@@ -29,29 +26,11 @@ public final class SessionViews {
     /// The node may be waiting for the memory of files that it has given up.
     private static final long TICK_NANOS = 500_000_000;
 
-    private final Source source;
+    private final ViewSource source;
     private final Map<Long, ViewKeeper> keepers = new ConcurrentHashMap<>();
     private final AtomicBoolean isTicking = new AtomicBoolean();
     private volatile @Nullable String hopeless;
     private volatile @Nullable Path socket;
-
-    /// What the views have of their session.
-    public interface Source {
-        boolean isOpen();
-
-        boolean offersViews();
-
-        /// The options of the client's device.
-        DeviceOptions device();
-
-        /// `null` unless the node is in this JVM.
-        LocalEngineRegistry.@Nullable Entrance entrance();
-
-        /// Nobody else can guess it.
-        UUID newTicket();
-
-        Viewed ask(View request);
-    }
 
     /// What has come of a request.
     ///
@@ -62,7 +41,7 @@ public final class SessionViews {
         }
     }
 
-    public SessionViews(Source source) {
+    public SessionViews(ViewSource source) {
         this.source = source;
     }
 
@@ -104,7 +83,7 @@ public final class SessionViews {
     private ViewKeeper keeperOf(long heap) {
         ViewKeeper keeper = keepers.get(heap);
         if (keeper == null) {
-            keeper = keepers.computeIfAbsent(heap, _ -> new ViewKeeper(files -> ask(heap, files), SystemClock.NANOS));
+            keeper = keepers.computeIfAbsent(heap, _ -> new ViewKeeper(files -> ask(heap, files), source.systemClock()));
             tickLater();
         }
         return keeper;
@@ -163,7 +142,7 @@ public final class SessionViews {
         try (DescriptorSocket connection = connect(heap, path)) {
             UUID ticket = source.newTicket();
             ViewFiles.sendTicket(connection, ticket);
-            long askedNanos = SystemClock.NANOS.getAsLong();
+            long askedNanos = source.systemClock().getAsLong();
             Viewed response = source.ask(new View(heap, false, ticket));
             HeapView.Parts parts = files.take(connection, response, askedNanos);
             return new Outcome(parts == null ? null : new HeapView(parts, source::isOpen),

@@ -27,7 +27,7 @@ final class ViewKeeper {
     private final LongSupplier clock;
     /// Guards the files, and is held during a request.
     private final ReentrantLock lock = new ReentrantLock();
-    private final MappedFiles files = new MappedFiles();
+    private final MappedFiles files;
     private final AtomicBoolean isStarted = new AtomicBoolean();
     private volatile @Nullable HeapView view;
     private volatile long askedNanos;
@@ -37,6 +37,7 @@ final class ViewKeeper {
     ViewKeeper(Function<MappedFiles, Outcome> asking, LongSupplier clock) {
         this.asking = asking;
         this.clock = clock;
+        files = new MappedFiles(clock);
         askedNanos = clock.getAsLong();
     }
 

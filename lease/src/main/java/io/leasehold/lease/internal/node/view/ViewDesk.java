@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,8 @@ public final class ViewDesk {
     private static final int READERS_MAX = 1 << 16;
 
     private final NodeOptions options;
+    /// Readers compare deadlines with it, whichever clock the node's options have.
+    private final LongSupplier systemClock;
     private final NodeFabric fabric;
     private final EngineAuthoriser engines;
     private final Permissions permissions;
@@ -80,12 +83,13 @@ public final class ViewDesk {
     ///
     /// @param mapsReads whether the node's settings allow views in other processes
     /// @param secret unknown to clients
-    public record Host(NodeOptions options, boolean mapsReads, NodeFabric fabric, NodeMemory memory, Executor controlThread,
-            TimerQueue<Runnable> timerQueue, long secret) {
+    public record Host(NodeOptions options, boolean mapsReads, LongSupplier systemClock, NodeFabric fabric, NodeMemory memory,
+            Executor controlThread, TimerQueue<Runnable> timerQueue, long secret) {
     }
 
     public ViewDesk(Host host, EngineAuthoriser engines) {
         options = host.options;
+        systemClock = host.systemClock;
         fabric = host.fabric;
         timerQueue = host.timerQueue;
         secret = host.secret;
@@ -156,7 +160,7 @@ public final class ViewDesk {
             Path directory = options.device().sharedMemoryDirectory();
             socket = new ViewSocket(directory, fabric.listener().address().port(), secret);
             deadSockets = ViewSocket.deadIn(directory);
-            listenedNanos = SystemClock.NANOS.getAsLong();
+            listenedNanos = systemClock.getAsLong();
         }
         return socket;
     }
@@ -202,7 +206,7 @@ public final class ViewDesk {
         }
         List<ViewFiles.Entry> files = shown.files(mover.get());
         ViewFiles.send(connection, files);
-        long nowNanos = SystemClock.NANOS.getAsLong();
+        long nowNanos = systemClock.getAsLong();
         shown.setDeadline(nowNanos + VALIDITY.toNanos());
         return new Viewed(name, ControlCodec.detail(obstacle), isGrowing, files.size(), shown.layout(), nowNanos);
     }
@@ -230,8 +234,7 @@ public final class ViewDesk {
             review();
         }
         if (socket != null) {
-            // Readers compare it with the system's clock, whichever clock the node has.
-            long deadlineNanos = SystemClock.NANOS.getAsLong() + VALIDITY.toNanos();
+            long deadlineNanos = systemClock.getAsLong() + VALIDITY.toNanos();
             viewed.values().forEach(heap -> heap.setDeadline(deadlineNanos));
             mover.get().poll();
         }
@@ -253,7 +256,7 @@ public final class ViewDesk {
         if (socket != null) {
             socket.review();
             mover.get().forgetFailure();
-            if (SystemClock.NANOS.getAsLong() - listenedNanos > VALIDITY.toNanos()) {
+            if (systemClock.getAsLong() - listenedNanos > VALIDITY.toNanos()) {
                 deadSockets.forEach(ViewSocket::delete);
                 deadSockets = List.of();
             }

@@ -1,8 +1,7 @@
-package io.leasehold.lease.internal.client.session;
+package io.leasehold.lease.internal.client.view;
 
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
-import io.leasehold.lease.internal.client.view.SessionViews;
 import io.leasehold.lease.internal.protocol.ControlMessage.View;
 import io.leasehold.lease.internal.protocol.ControlMessage.Viewed;
 import io.leasehold.lease.internal.protocol.Feature;
@@ -15,32 +14,32 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Lends a session's views what they need of it.
-record ViewSource(SessionState state, Connector connector, DeviceOptions device, LongSupplier nodeEpoch, Function<View, Viewed> requests)
-        implements SessionViews.Source {
-    @Override
-    public boolean isOpen() {
+/// What a session's views have of it.
+///
+/// @param device the options of the client's device
+/// @param systemClock the system's monotonic one, which the node reads too
+public record ViewSource(SessionState state, Connector connector, DeviceOptions device, LongSupplier systemClock, LongSupplier nodeEpoch,
+        Function<View, Viewed> requests) {
+    boolean isOpen() {
         return state.isOpen();
     }
 
-    @Override
-    public boolean offersViews() {
+    boolean offersViews() {
         return connector.isOffered(Feature.VIEWS);
     }
 
-    @Override
-    public LocalEngineRegistry.@Nullable Entrance entrance() {
+    /// `null` unless the node is in this JVM.
+    LocalEngineRegistry.@Nullable Entrance entrance() {
         return connector.entrance(nodeEpoch.getAsLong());
     }
 
-    @Override
-    public UUID newTicket() {
+    /// Nobody else can guess it.
+    UUID newTicket() {
         SecureRandom secret = new SecureRandom();
         return new UUID(secret.nextLong(), secret.nextLong());
     }
 
-    @Override
-    public Viewed ask(View request) {
+    Viewed ask(View request) {
         return requests.apply(request);
     }
 }
