@@ -53,7 +53,7 @@ public final class FileKeeper {
     public static void main(String[] arguments) throws Exception {
         FileKeeper keeper = new FileKeeper(arguments[0], arguments[1]);
         for (String line; (line = IO.readln()) != null;) {
-            String[] words = line.split(" ");
+            String[] words = line.split(" ", -1);
             IO.println(switch (words[0]) {
                 case "grab" -> keeper.grab(words[1]);
                 case "attack" -> keeper.attack(Attack.valueOf(words[1]), Long.parseLong(words[2]));
@@ -132,7 +132,7 @@ public final class FileKeeper {
         long junk = arena.allocate(4096).fill((byte) -1).address();
         return switch (attack) {
             case WRITE -> CLibrary.callByName("pwrite", descriptor, junk, 4096, page) > 0;
-            case WRITE_REOPENED -> CLibrary.callByName("pwrite", (int) CLibrary.callByName("open",
+            case WRITE_REOPENED -> CLibrary.callByName("pwrite", CLibrary.callByName("open",
                     arena.allocateFrom("/proc/self/fd/" + descriptor).address(), 2), junk, 4096, page) > 0;
             case MAP_WRITABLE -> map(one.file, READ_WRITE).fill((byte) -1).byteSize() > 0;
             case UNPROTECT -> (int) CLibrary.callByName("mprotect", one.pages.address() + page, 4096, READ_WRITE) == 0;

@@ -75,8 +75,11 @@ public final class SystemPages {
     /// Puts zeros in place of a file that is [mapped for reading][#mapForReading]. If the system refuses, the file stays until the mapping
     /// is unreachable.
     public static void blank(MemorySegment pages) {
-        long _ = CLibrary.callByName("mmap", pages.address(), pages.byteSize(), PROT_READ, MAP_PRIVATE_ANONYMOUS | MAP_FIXED, -1, 0);
-        Reference.reachabilityFence(pages);
+        try {
+            long _ = CLibrary.callByName("mmap", pages.address(), pages.byteSize(), PROT_READ, MAP_PRIVATE_ANONYMOUS | MAP_FIXED, -1, 0);
+        } finally {
+            Reference.reachabilityFence(pages);
+        }
     }
 
     /// Puts zeroed pages of this process alone in place of `pages`.

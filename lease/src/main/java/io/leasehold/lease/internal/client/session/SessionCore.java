@@ -32,6 +32,7 @@ import io.leasehold.lease.internal.client.data.SingleOperations;
 import io.leasehold.lease.internal.client.session.LeaseEnding.Loss;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.view.SessionViews;
+import io.leasehold.lease.internal.client.view.ViewSource;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Beat;

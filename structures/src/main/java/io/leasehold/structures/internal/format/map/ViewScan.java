@@ -40,6 +40,8 @@ public final class ViewScan {
     public record Found(byte[] head, byte[] value, long expiry) {
     }
 
+    /// What one read has found.
+    ///
     /// @param next the position that the scan goes on with
     public record Part(List<Found> entries, int next) {
     }
