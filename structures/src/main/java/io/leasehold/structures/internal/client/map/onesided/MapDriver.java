@@ -41,6 +41,7 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
     private final Resizer resizer;
     private final Pool<Run> idle = new Pool<>(POOLED_RUNS);
     private final Pool<RememberedGets<K, V>> idleGets = new Pool<>(POOLED_RUNS);
+    private final Pool<ShortGet<K, V>> idleShortGets = new Pool<>(POOLED_RUNS);
 
     public MapDriver(MapContext<K, V> context, Resizer resizer) {
         this.context = context;
@@ -74,6 +75,21 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
     /// The value of an entry, if there is one.
     @Override
     public @Nullable V get(K key) {
+        if (RememberedGet.suits(context)) {
+            ShortGet<K, V> pooled = idleShortGets.take();
+            ShortGet<K, V> get = pooled != null ? pooled : new ShortGet<>(context);
+            try {
+                if (get.tryGet(key)) {
+                    return get.takeValue();
+                }
+            } finally {
+                idleShortGets.give(get);
+            }
+        }
+        return getByPhases(key);
+    }
+
+    private @Nullable V getByPhases(K key) {
         Run run = borrow();
         try {
             run.carryOut("get", key, run.get);
@@ -135,7 +151,7 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
         long left = 0;
         try {
             // The gets are posted first: behind a change of the same key they would not find what is remembered.
-            team.start(others | gets & ~remembered.post(team.keys, team.first, gets));
+            team.start(others | gets & ~remembered.post(team.keys, changes, team.first, gets));
             while (remembered.isUnderway()) {
                 left |= remembered.takeNext(changes, team.first);
                 team.advance();
