@@ -26,6 +26,8 @@ final class Quarantine {
     static final class Batch {
         /// So many ranges are kept one by one, and sorted in the end; more as bits of the chunk's granules, if those take no more.
         private static final int SPANS_MIN = 1024;
+        /// From this part of the most that are kept one by one, bits put them in order sooner than sorting does.
+        private static final int SORTED_PART = 16;
 
         private final long base;
         private final int spansMax;
@@ -99,6 +101,9 @@ final class Quarantine {
         long moveNext(FreeRanges free) {
             int first;
             int end;
+            if (granules == null && size >= spansMax / SORTED_PART) {
+                granules = bits();
+            }
             if (granules != null) {
                 first = granules.nextSetBit(cursor);
                 end = granules.nextClearBit(first);
@@ -188,6 +193,12 @@ final class Quarantine {
 
     /// @param than leases on parts that are not older are of no concern
     private boolean mustWait(Range range, long than) {
+        int onWhole = claims.sizeOnWhole();
+        if (onWhole > 0 && onWhole == claims.size()) {
+            // That is usual: the extent's write lease has long ended, and there is no lease on a part to look for.
+            behindWhole.add(range, onWhole);
+            return true;
+        }
         List<Claim> older = new ArrayList<>(1);
         boolean areAll = claims.forSomeOnPart(range.offset(), range.offset() + range.lengthBytes(), SEEING_MAX, claim -> {
             if (claim.id() < than) {
@@ -204,8 +215,8 @@ final class Quarantine {
             }
             seen.computeIfAbsent(youngest, _ -> new ArrayList<>()).add(range);
             claims.separateIds();
-        } else if (claims.sizeOnWhole() > 0) {
-            behindWhole.add(range, claims.sizeOnWhole());
+        } else if (onWhole > 0) {
+            behindWhole.add(range, onWhole);
         } else {
             return false;
         }
