@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.client.data.WorkChain.Kind;
 import io.leasehold.lease.internal.client.session.HeldLease;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,13 @@ public final class Lease implements AutoCloseable {
     /// comes to know the node's clock better.
     public boolean isLive() {
         return held.isLive();
+    }
+
+    /// Whether the session has found that the lease has ended. That is final, and unlike [#isLive()] reads no clock.
+    /// @hidden
+    @InternalApi
+    public boolean isKnownToHaveEnded() {
+        return held.isKnownToHaveEnded();
     }
 
     /// Whether operations can still be posted under each of the first `count` of `leases`, which are of one session: one look at the

@@ -104,6 +104,10 @@ public final class HeldLease implements ChainLease {
         return !ending.hasEnded() && (word == null || !hasEnded(latestNodeNanos()));
     }
 
+    public boolean isKnownToHaveEnded() {
+        return ending.hasEnded();
+    }
+
     public void extend(Duration time) {
         LeaseWord own = word;
         if (own == null) {

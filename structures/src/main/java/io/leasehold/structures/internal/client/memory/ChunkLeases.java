@@ -84,8 +84,8 @@ final class ChunkLeases implements AutoCloseable {
         if (known == null) {
             return acquire(kind, address, null);
         }
-        // Until then it lives, unless it was lost, and whoever finds that out has it forgotten.
-        if (nanos - known.replaceNanos < 0) {
+        // Until then it lives, unless it was lost. If the session has not noticed that, whoever finds it out has it forgotten.
+        if (nanos - known.replaceNanos < 0 && !known.lease.isKnownToHaveEnded()) {
             return known;
         }
         if (!known.lease.isLive()) {
@@ -107,7 +107,7 @@ final class ChunkLeases implements AutoCloseable {
             return true;
         }
         Held known = find(LeasedMemory.offset(address));
-        return known != null && known.number <= since;
+        return known != null && known.number <= since && !known.lease.isKnownToHaveEnded();
     }
 
     /// Whether `[offset, offset + lengthBytes)` is known to lie in one chunk.

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,12 @@ final class ExtentAllocator {
     /// Who uses them up faster than this gets longer ones, up to so long: each takes the node's control thread, and two round trips.
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long LAST_EXTENT_BYTES = 8 << 20;
+    /// A node that gives an extent of this length is neither small nor short of memory, and counts as roomy for so long.
+    private static final long ROOMY_EXTENT_BYTES = 4 << 20;
+    private static final long ROOMY_NANOS = TimeUnit.SECONDS.toNanos(4);
+    /// There extents grow to a whole chunk, or until they last half a term, after which their leases would need extensions.
+    private static final long ROOMY_QUICK_NANOS = LeaseTerms.DEFAULT.term().toNanos() / 2;
+    private static final long ROOMY_LAST_EXTENT_BYTES = 16 << 20;
     /// Most that are taken together where they are short.
     private static final int EXTENTS_MAX = 16;
     /// Blocks in so many bytes, and in so many extents, may still be being written when those behind them are allocated.
@@ -56,6 +63,7 @@ final class ExtentAllocator {
     private final boolean isLeased;
     private final AdaptiveTerms terms;
     private final LongSupplier clock;
+    private final LongConsumer readAhead;
     private final ReentrantLock lock = new ReentrantLock();
     private final Map<Long, ArrayDeque<Long>> abandoned = new HashMap<>();
     /// Extents to go on to, with their leases if they have any.
@@ -64,10 +72,13 @@ final class ExtentAllocator {
     private volatile Writable[] written = {};
     /// One whose lease turned out to have ended before its time.
     private volatile @Nullable Writable lost;
+    /// Whether [#noteRetired()] was called since extents were last taken.
+    private volatile boolean hasRetired;
     private long next;
     private long end;
     private long preferredBytes = FIRST_EXTENT_BYTES;
     private long obtainedNanos;
+    private long roomyUntilNanos;
     /// How long the last ones were, on average.
     private long usualBytes = FIRST_EXTENT_BYTES;
     /// The size of the last block if the node gave exactly that, as it does when it is short of memory; otherwise 0.
@@ -93,7 +104,9 @@ final class ExtentAllocator {
     }
 
     /// @param isLeased whether extents are held under leases to write
-    ExtentAllocator(HeapWriter writer, Retirements retirements, HeapKind kind, boolean isLeased, AdaptiveTerms terms, LongSupplier clock) {
+    /// @param readAhead leases the chunk with an offset for reading
+    ExtentAllocator(HeapWriter writer, Retirements retirements, HeapKind kind, boolean isLeased, AdaptiveTerms terms, LongSupplier clock,
+            LongConsumer readAhead) {
         this.writer = writer;
         heap = writer.heap();
         this.retirements = retirements;
@@ -101,6 +114,8 @@ final class ExtentAllocator {
         this.isLeased = isLeased;
         this.terms = terms;
         this.clock = clock;
+        this.readAhead = readAhead;
+        roomyUntilNanos = clock.getAsLong();
     }
 
     /// The offset of a new block; if extents are leased, the lease of the one it lies in has a while to live.
@@ -138,6 +153,7 @@ final class ExtentAllocator {
         if (fitting == null) {
             relinquishFilled();
             following.addAll(obtain(size));
+            useVisit();
             fitting = following.removeFirst();
         } else if (preferredBytes <= USUAL_EXTENT_BYTES) {
             // A quick writer leaves that to its next request, since each message wakes threads at both ends.
@@ -150,6 +166,23 @@ final class ExtentAllocator {
             written = ObjectArrays.concat(written, fitting);
         }
         rest.forEach(retirements::add);
+    }
+
+    /// Has a quick writer that replaces blocks do its other business with the node now. Waking the threads at both ends costs more than
+    /// the requests. A block that is written before its chunk is leased would also cost its next update a second round trip.
+    private void useVisit() {
+        if (hasRetired && isLeased && preferredBytes > USUAL_EXTENT_BYTES) {
+            following.forEach(extent -> readAhead.accept(extent.start));
+            retirements.sendKept();
+        }
+        hasRetired = false;
+    }
+
+    /// Notes that its owner retires a DATA block.
+    void noteRetired() {
+        if (!hasRetired) {
+            hasRetired = true;
+        }
     }
 
     /// Takes extents that have room for `size` each; at least one.
@@ -167,7 +200,7 @@ final class ExtentAllocator {
             return obtain(size);
         }
         fittedBytes = each > size && extents.getFirst().lengthBytes() == size ? size : 0;
-        preferNext();
+        preferNext(extents);
         usualBytes = extents.stream().mapToLong(Extent::lengthBytes).sum() / extents.size();
         if (kind == HeapKind.DATA) {
             retirements.noteTaken(extents);
@@ -205,12 +238,16 @@ final class ExtentAllocator {
         return usable;
     }
 
-    private void preferNext() {
+    private void preferNext(List<Extent> taken) {
         long now = clock.getAsLong();
-        boolean isQuick = now - obtainedNanos < QUICK_NANOS;
+        if (taken.getFirst().lengthBytes() >= ROOMY_EXTENT_BYTES) {
+            roomyUntilNanos = now + ROOMY_NANOS;
+        }
+        boolean isRoomy = now - roomyUntilNanos < 0;
+        boolean isQuick = now - obtainedNanos < (isRoomy ? ROOMY_QUICK_NANOS : QUICK_NANOS);
         obtainedNanos = now;
         if (isQuick || preferredBytes < USUAL_EXTENT_BYTES) {
-            preferredBytes = Math.min(LAST_EXTENT_BYTES, preferredBytes * 2);
+            preferredBytes = Math.min(isRoomy ? ROOMY_LAST_EXTENT_BYTES : LAST_EXTENT_BYTES, preferredBytes * 2);
         } else {
             preferredBytes = Math.max(USUAL_EXTENT_BYTES, preferredBytes / 2);
         }

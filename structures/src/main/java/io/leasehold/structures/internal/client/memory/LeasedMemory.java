@@ -91,7 +91,7 @@ public final class LeasedMemory implements HeapMemory {
         retirements = new Retirements(heap.name(), writer.heap()::retireAsync, clock, writer::noteLeak);
         for (HeapKind kind : HeapKind.values()) {
             boolean isLeased = protection == Protection.STRUCTURE && (kind == HeapKind.DATA || !wanted.sharesIndex());
-            extents.put(kind, new ExtentAllocator(writer, retirements, kind, isLeased, terms, clock));
+            extents.put(kind, new ExtentAllocator(writer, retirements, kind, isLeased, terms, clock, this::leaseAhead));
         }
         int node = heap.root().node();
         blocks = protection == Protection.BLOCK ? new BlockLeases(session, heap, terms.get(), clock, grants) : null;
@@ -124,6 +124,14 @@ public final class LeasedMemory implements HeapMemory {
     /// @param nanos of [#leaseNanos()], not long ago
     ChunkLeases.Held readLease(HeapKind kind, long address, long nanos) {
         return chunks.leaseFor(kind, address, nanos);
+    }
+
+    private void leaseAhead(long offset) {
+        try {
+            ChunkLeases.Held _ = readLease(HeapKind.DATA, pack(new RemoteAddress(heap.root().node(), offset)), leaseNanos());
+        } catch (LeaseException _) {
+            // Whoever reads there without a lease asks for one, and learns what is the matter.
+        }
     }
 
     /// A lease under which the block at `address`, which this session allocated, may be written.
@@ -373,8 +381,12 @@ public final class LeasedMemory implements HeapMemory {
         if (blocks != null) {
             blocks.retired(offset(address));
         }
-        if (protection == Protection.NONE && kind == HeapKind.DATA && extents.get(kind).reuse(offset(address), lengthBytes)) {
-            return;
+        if (kind == HeapKind.DATA) {
+            ExtentAllocator allocator = extents.get(kind);
+            if (protection == Protection.NONE && allocator.reuse(offset(address), lengthBytes)) {
+                return;
+            }
+            allocator.noteRetired();
         }
         retirements.add(new Extent(unpack(address), Memory.align(lengthBytes)));
     }

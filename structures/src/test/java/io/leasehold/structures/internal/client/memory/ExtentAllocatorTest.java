@@ -3,7 +3,9 @@ package io.leasehold.structures.internal.client.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.Extent;
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.HeapWriter;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
@@ -14,6 +16,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Blocks in a heap that is cut up: every second piece of it lives on.
 final class ExtentAllocatorTest {
@@ -65,6 +69,40 @@ final class ExtentAllocatorTest {
             assertThat(memory.mayRetireTogether(first, 2 * BLOCK_BYTES)).isTrue();
             long left = chunk.end() - LeasedMemory.offset(first);
             assertThat(memory.mayRetireTogether(first, left + BLOCK_BYTES)).as("beyond its end").isFalse();
+        }
+    }
+
+    /// Extents double from 4 KiB, so the last of these blocks is the first behind an extent of 8 MiB, where the node gives one.
+    @ParameterizedTest
+    @CsvSource({"128, 0, 4", "1024, 15, 16"})
+    void aQuickWriterHoldsAWholeChunkOnlyAtARoomyNode(long nodeMebibytes, long heldMebibytesMin, long heldMebibytesMax) {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(nodeMebibytes << 20));
+                Session session = Session.connect(node.address(), SessionOptions.defaults());
+                HeapWriter writer = session.openHeap("map", 4096).writer(() -> { })) {
+            writer.register();
+            Retirements retirements = new Retirements("map", writer.heap()::retireAsync, () -> 0, writer::noteLeak);
+            AdaptiveTerms terms = new AdaptiveTerms(LeaseTerms.DEFAULT, session.maxTerm(), () -> 0);
+            ExtentAllocator allocator = new ExtentAllocator(writer, retirements, HeapKind.DATA, false, terms, () -> 0, _ -> { });
+            for (int i = 0; i < (16 << 20) / PIECE_BYTES; i++) {
+                allocator.allocate(PIECE_BYTES);
+            }
+            assertThat(allocator.close().stream().mapToLong(Extent::lengthBytes).sum())
+                    .isBetween(heldMebibytesMin << 20, heldMebibytesMax << 20);
+        }
+    }
+
+    /// An operation that relied on it would start over, and with it all others of its batch.
+    @Test
+    void aChunksLeaseThatHasEndedVouchesForNothing_andIsReplacedBeforeItIsUsed() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(4 << 20));
+                Session session = Session.connect(node.address(), SessionOptions.defaults());
+                LeasedMemory memory = Memories.open(session, "map", 4096, Protection.STRUCTURE, LeaseTerms.DEFAULT)) {
+            long block = memory.allocate(HeapKind.DATA, BLOCK_BYTES);
+            ChunkLeases.Held first = memory.readLease(HeapKind.DATA, block, memory.leaseNanos());
+            assertThat(memory.mayRely(block, first.number())).isTrue();
+            first.lease().close();
+            assertThat(memory.mayRely(block, first.number())).isFalse();
+            assertThat(memory.readLease(HeapKind.DATA, block, memory.leaseNanos()).number()).isGreaterThan(first.number());
         }
     }
 
