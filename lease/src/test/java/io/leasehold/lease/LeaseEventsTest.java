@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
@@ -45,7 +46,9 @@ final class LeaseEventsTest {
     }
 
     private static List<RecordedEvent> named(List<RecordedEvent> events, String name) {
-        return events.stream().filter(event -> event.getEventType().getName().equals("io.leasehold." + name)).toList();
+        // A recording keeps the order of each thread's events only.
+        return events.stream().filter(event -> event.getEventType().getName().equals("io.leasehold." + name))
+                .sorted(Comparator.comparing(RecordedEvent::getStartTime)).toList();
     }
 
     @Test
