@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.ImmutableList;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -14,15 +15,25 @@ import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
 import io.leasehold.testkit.Await;
+import io.leasehold.testkit.history.History;
+import io.leasehold.testkit.history.Linearizability;
+import io.leasehold.testkit.history.Operation;
+import io.leasehold.testkit.history.Specification;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -96,6 +107,70 @@ final class MappedOutageTest {
             assertThat(map(cluster).open().get(1)).isEqualTo(1);
             Throwable failure = catchThrowable(() -> assertThat(reader.get(1)).isEqualTo(1));
             assertThat(failure == null || failure instanceof LeaseException).as("%s is typed", failure).isTrue();
+        }
+    }
+
+    /// Checks the history of a writer, which also keeps subtables splitting, and of a mapped reader, while each of `faults` strikes.
+    private static void checkHistory(TestCluster cluster, RemoteHashMap<Integer, Integer> writer, List<Runnable> faults) {
+        writer.put(1, 0);
+        var reader = mapped(map(cluster), 0);
+        History history = new History();
+        History.Log writes = history.log(0);
+        History.Log reads = history.log(1);
+        writes.returned(Operation.Kind.SET, "1", 0, 0, Operation.NONE, writes.now());
+        AtomicBoolean isOver = new AtomicBoolean();
+        AtomicInteger values = new AtomicInteger();
+        var threads = Stream.<Runnable>of(() -> {
+            int value = values.incrementAndGet();
+            long before = writes.now();
+            try {
+                writer.putAll(Map.of(1, value, -value, value));
+                writes.returned(Operation.Kind.SET, "1", value, value, Operation.NONE, before);
+            } catch (OutcomeUnknownException _) {
+                writes.pending(Operation.Kind.SET, "1", value, value, before);
+            }
+        }, () -> {
+            long before = reads.now();
+            reads.returned(Operation.Kind.GET, "1", 0, 0, reader.get(1), before);
+            // The checker gets a history of a size that it can take.
+            LockSupport.parkNanos(500_000);
+        }).map(step -> CompletableFuture.runAsync(() -> {
+            while (!isOver.get()) {
+                step.run();
+            }
+        }, Thread.ofPlatform()::start)).toList();
+        try {
+            for (Runnable fault : faults) {
+                fault.run();
+                int before = values.get();
+                Await.until(TestCluster.LONG, "both go on", () -> threads.stream().anyMatch(CompletableFuture::isDone)
+                        || (values.get() > before + 100 && reader.readPath().isMapped()));
+            }
+        } finally {
+            isOver.set(true);
+        }
+        threads.forEach(CompletableFuture::join);
+        Linearizability.checkEach(history.operations(), Specification.MAP_ENTRY);
+    }
+
+    @Test
+    void aHistoryIsLinearizableThroughMoves() {
+        try (TestCluster cluster = TestCluster.inMemory(3).memory(32 << 20).over(Link.SHARED_MEMORY).startAll()) {
+            Partitions operator = cluster.operator(0, 1, 2);
+            checkHistory(cluster, map(cluster).partitions(1).open(), IntStream.range(0, Tier.of(6, 100))
+                    .<Runnable>mapToObj(turn -> () -> operator.move("map", 0, turn % 3)).toList());
+        }
+    }
+
+    @Test
+    void aHistoryIsLinearizableThroughKills(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).inProcesses().startAll()) {
+            Leasehold observer = cluster.connect();
+            checkHistory(cluster, map(cluster).replicas(3).partitions(1).open(), Collections.nCopies(Tier.of(1, 8), () -> {
+                int leader = Replicas.leader(observer, 1);
+                cluster.kill(leader);
+                cluster.start(leader);
+            }));
         }
     }
 
