@@ -94,14 +94,8 @@ public final class NodeHeap {
 
     /// Makes a heap with a zeroed root.
     ///
-    /// @return the heap, or `null` if there is no memory for its root
-    public static @Nullable NodeHeap create(long id, String name, long rootBytes, NodeMemory memory, Account account) {
-        return create(id, name, rootBytes, memory, account, false);
-    }
-
-    /// As the other.
-    ///
     /// @param isPaged whether its root and its chunks are to be whole pages, as long as the node has such ranges
+    /// @return the heap, or `null` if there is no memory for its root
     public static @Nullable NodeHeap create(long id, String name, long rootBytes, NodeMemory memory, Account account, boolean isPaged) {
         NodeHeap heap = new NodeHeap(id, name, memory, account);
         heap.isPaged = isPaged;

@@ -89,7 +89,7 @@ final class NodeHeapProperties {
         Random random = new Random(seed);
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, account(), false));
             Model model = new Model();
             long nextLease = 1;
             for (int step = 0; step < 300; step++) {
@@ -230,7 +230,7 @@ final class NodeHeapProperties {
     private int stepsToReclaim(IntStream blocks, int number) {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(16 << 20), List.of(), THREADS, new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 100_000 * GRANULE, 0));
             Allocation chunk = heap.spaces().getLast();
             leaseAll(chunk, 1);
@@ -261,7 +261,7 @@ final class NodeHeapProperties {
     void whereTheLeastLivesOnLeasesEndFirst() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(4 << 20), List.of(), THREADS, new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             int quarter = 64 << 10;
             for (int chunk = 1; chunk <= 3; chunk++) {
                 Span extent = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * quarter, 0));
@@ -280,7 +280,7 @@ final class NodeHeapProperties {
     void aLeaseHoldsUpOnlyWhatItCanSee() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             leases.begin(chunk, 1L, block, block + GRANULE);
@@ -303,7 +303,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate((256 << 10) + 64), List.of(), THREADS, new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             Span used = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 192 << 10, 256 << 10));
             assertThat(heap.retire(List.of(new Range(used.offset() + (192 << 10), 64 << 10)))).isNull();
             assertThat(heap.allocate(HeapKind.DATA, block, 4 * block)).extracting(Span::lengthBytes).isEqualTo((long) block);
@@ -319,7 +319,7 @@ final class NodeHeapProperties {
     void whatVeryManyCanSeeWaitsForAllOfThem() {
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             long block = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 4 * GRANULE, 0)).offset();
             Allocation chunk = heap.spaces().getLast();
             int count = 100;
@@ -365,7 +365,7 @@ final class NodeHeapProperties {
         try (Arena arena = Arena.ofConfined()) {
             int block = 4 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate((512 << 10) + 64), List.of(), THREADS, new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             Span index = Objects.requireNonNull(heap.allocate(HeapKind.INDEX, 256 << 10, 256 << 10));
             Span data = Objects.requireNonNull(heap.allocate(HeapKind.DATA, 256 << 10, 256 << 10));
             leaseAll(heap.spaces().getLast(), 1);
@@ -382,7 +382,7 @@ final class NodeHeapProperties {
             int block = 4 << 10;
             int chunk = 256 << 10;
             NodeMemory memory = new NodeMemory(arena.allocate(32L * chunk + 64), List.of(), THREADS, new Random(1));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account()));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 64, memory, account(), false));
             List<Span> chunks = Stream.generate(() -> heap.allocate(HeapKind.DATA, chunk, chunk)).limit(30).toList();
             assertThat(heap.retire(chunks.stream().map(span -> new Range(span.offset(), chunk / 4)).toList())).isNull();
             for (int i = 0; i < chunks.size(); i++) {
