@@ -20,7 +20,7 @@ final class ViewKeeper {
     /// The pause between two looks at a heap that is moving into files.
     private static final long GROWTH_PAUSE_MAX_NANOS = 100_000_000;
     private static final long GROWTH_NANOS_MAX = 10_000_000_000L;
-    /// The node forgets a heap that nobody has asked for in three of these.
+    /// The node forgets a heap that nobody has asked for in three of these, and a keeper one that nobody has read in one.
     private static final long RENEWAL_NANOS = 60_000_000_000L;
 
     private final Function<MappedFiles, Outcome> asking;
@@ -31,6 +31,7 @@ final class ViewKeeper {
     private final AtomicBoolean isStarted = new AtomicBoolean();
     private volatile @Nullable HeapView view;
     private volatile long askedNanos;
+    private volatile long usedNanos;
     private volatile long pauseNanos;
     private volatile boolean isClosed;
 
@@ -39,6 +40,7 @@ final class ViewKeeper {
         this.clock = clock;
         files = new MappedFiles(clock);
         askedNanos = clock.getAsLong();
+        usedNanos = askedNanos;
     }
 
     /// See [io.leasehold.lease.internal.resident.HeapViewer#afterMiss].
@@ -46,6 +48,7 @@ final class ViewKeeper {
         HeapView latest = view;
         boolean isWanting = latest == null || (latest.equals(failed) && latest.isWanting());
         if (isWanting && !isStarted.get() && clock.getAsLong() - askedNanos >= pauseNanos) {
+            usedNanos = clock.getAsLong();
             refreshSoon();
         }
         return latest;
@@ -103,13 +106,15 @@ final class ViewKeeper {
     /// @param mayGoOn false to close it
     boolean tick(boolean mayGoOn) {
         HeapView now = view;
-        boolean isDue = clock.getAsLong() - askedNanos > RENEWAL_NANOS;
-        if (!mayGoOn || (isDue && (now == null || !now.takeUse()))) {
+        if (now != null && now.takeUse()) {
+            usedNanos = clock.getAsLong();
+        }
+        if (!mayGoOn || clock.getAsLong() - usedNanos > RENEWAL_NANOS) {
             isClosed = true;
             THREADS.start(this::ask);
             return false;
         }
-        if (isDue || (now != null && now.hasEnded())) {
+        if (clock.getAsLong() - askedNanos > RENEWAL_NANOS || (now != null && now.hasEnded())) {
             refreshSoon();
         }
         return true;
