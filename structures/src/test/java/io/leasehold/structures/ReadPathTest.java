@@ -7,6 +7,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
+import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
@@ -16,17 +17,21 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Tier;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Who gets mapped reads, what the others are told, and what a move into files costs a writer.
 @Timeout(180)
@@ -107,6 +112,30 @@ public final class ReadPathTest {
             }
             isOver.set(true);
             adding.join();
+        }
+    }
+
+    /// The node's clock gains on the reader's, though by less than the reader allows for.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEntryThatTheNodeHasExpiredIsNotRead(boolean scans) {
+        AtomicLong jumps = new AtomicLong();
+        SessionOptions usual = SessionOptions.defaults();
+        SessionOptions lagging = new SessionOptions(DeviceOptions.soft().withLinks(Link.SHARED_MEMORY), usual.principal(),
+                usual.spareQueuePairs(), usual.depth(), usual.scratchBytes(), TestCluster.LONG, TestCluster.LONG, 0.09,
+                () -> System.nanoTime() + jumps.get() * 2_000_000_000);
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withTerms(TestCluster.LONG, TestCluster.LONG)
+                .withClock(() -> System.nanoTime() + jumps.get() * 2_170_000_000L));
+                Leasehold reader = Leasehold.builder().nodes(node.address().toString()).options(lagging).connect()) {
+            var map = reader.map("map", Codec.INT, Codec.INT).timeout(TestCluster.LONG).open();
+            for (int round = 0; round < 3; round++) {
+                map.put(1, 1);
+                assertThat(map.readPath()).hasToString("mapped");
+                assertThat(map.get(1)).isEqualTo(1);
+                map.put(1, 2, Duration.ofMillis(2100));
+                jumps.incrementAndGet();
+                assertThat(scans ? map.values().iterator().hasNext() : map.get(1) != null).as("whether it is read").isFalse();
+            }
         }
     }
 }

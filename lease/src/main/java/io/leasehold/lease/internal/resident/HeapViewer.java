@@ -11,6 +11,9 @@ public interface HeapViewer {
     /// Whether the session will never get a view, as from a node on another host.
     boolean isHopeless();
 
+    /// The latest that the clock can be by which the node expires entries.
+    long latestNodeNanos();
+
     /// Asks the node now, and waits until the view is whole. Returns why it is not, or `null`.
     @Nullable String obstacle();
 }

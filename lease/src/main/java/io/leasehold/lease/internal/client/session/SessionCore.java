@@ -126,7 +126,7 @@ public final class SessionCore implements Informant, Recovery.Owner {
         connector = new Connector(device, ownsDevice, node, id, options, SingleOperations.firstScratchBytes(device, options));
         control = new ControlChannel(connector, state, clock, callbacks);
         calls = new SessionCalls(connector, state, callbacks, this::deadline);
-        views = new SessionViews(new ViewSource(state, connector, options.device(), SystemClock.NANOS, this::epoch,
+        views = new SessionViews(new ViewSource(state, connector, options.device(), clock, SystemClock.NANOS, this::epoch,
                 request -> callHere("ask for a view", request, ControlMessage.Viewed.class)));
         leases = new LeaseTable(this);
         departures = new Departures(control, this::deadline);

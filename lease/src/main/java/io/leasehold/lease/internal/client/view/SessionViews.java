@@ -75,6 +75,11 @@ public final class SessionViews {
         }
 
         @Override
+        public long latestNodeNanos() {
+            return source.nodeClock().latestNodeNanos();
+        }
+
+        @Override
         public @Nullable String obstacle() {
             return isHopeless() ? hopeless : keeperOf(heap).refresh();
         }

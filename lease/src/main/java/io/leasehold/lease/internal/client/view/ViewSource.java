@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.view;
 
+import io.leasehold.lease.internal.client.control.ClusterClock;
 import io.leasehold.lease.internal.client.control.Connector;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.protocol.ControlMessage.View;
@@ -17,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// What a session's views have of it.
 ///
 /// @param device the options of the client's device
+/// @param nodeClock bounds the clock of the node's options, by which entries expire
 /// @param systemClock the system's monotonic one, which the node reads too
-public record ViewSource(SessionState state, Connector connector, DeviceOptions device, LongSupplier systemClock, LongSupplier nodeEpoch,
-        Function<View, Viewed> requests) {
+public record ViewSource(SessionState state, Connector connector, DeviceOptions device, ClusterClock nodeClock,
+        LongSupplier systemClock, LongSupplier nodeEpoch, Function<View, Viewed> requests) {
     boolean isOpen() {
         return state.isOpen();
     }

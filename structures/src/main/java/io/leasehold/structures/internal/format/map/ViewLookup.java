@@ -34,15 +34,18 @@ public final class ViewLookup {
     private final @Nullable Space rootSpace;
     private final long depthAddress;
     private final long firstWord;
+    private final LongPredicate mayBePast;
     private final LongPredicate isPast;
 
-    /// @param isPast says whether an entry with this expiry has expired
-    public ViewLookup(HeapView view, MapRoot root, String keyCodec, String valueCodec, LongPredicate isPast) {
+    /// @param mayBePast says whether a call could find an entry with this expiry expired
+    /// @param isPast says whether it would
+    public ViewLookup(HeapView view, MapRoot root, String keyCodec, String valueCodec, LongPredicate mayBePast, LongPredicate isPast) {
         this.view = view;
         rootSpace = view.find(root.address(), Long.BYTES);
         shape = root.shape();
         depthAddress = root.depthAddress();
         firstWord = BlockBuffer.firstWord(KeyValueBlock.codecId(keyCodec), KeyValueBlock.codecId(valueCodec));
+        this.mayBePast = mayBePast;
         this.isPast = isPast;
     }
 
@@ -161,9 +164,10 @@ public final class ViewLookup {
             return FAILED;
         }
         long expiry = expiryOf(data, block);
-        if (expiry != 0 && view.hasKeptBlock(block, since) && isPast.test(expiry)) {
+        if (expiry != 0 && view.hasKeptBlock(block, since) && mayBePast.test(expiry)) {
             // A later entry may have come before this one expired.
-            return isStillStored(since, slot, data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET)) ? null : FAILED;
+            return isPast.test(expiry) && isStillStored(since, slot, data.bytes().getLong(data.at(block) + KeyValueBlock.HASH_OFFSET))
+                    ? null : FAILED;
         }
         byte[] value = withValue ? copyValue(data, block, key.length) : PRESENT;
         return value != null && view.hasKeptBlock(block, since) ? value : FAILED;

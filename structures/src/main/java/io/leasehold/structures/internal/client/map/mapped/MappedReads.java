@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the reads of one attachment from a view of the node's memory, as far as it can. The caller takes its usual path for the rest.
@@ -26,6 +27,7 @@ public final class MappedReads<K, V> {
 
     private final MapContext<K, V> context;
     private final HeapViewer viewer;
+    private final LongSupplier latestNodeNanos;
     private volatile @Nullable ViewLookup lookup;
     /// Threads may lose each other's counts, which only delays the view.
     private int reads;
@@ -38,6 +40,7 @@ public final class MappedReads<K, V> {
     public MappedReads(MapContext<K, V> context, HeapViewer viewer) {
         this.context = context;
         this.viewer = viewer;
+        latestNodeNanos = viewer::latestNodeNanos;
     }
 
     /// Gets a view now, and returns why reads are not all mapped, or `null`.
@@ -66,9 +69,13 @@ public final class MappedReads<K, V> {
             return null;
         }
         ViewLookup next = view == null ? null : new ViewLookup(view, context.root(), context.codecs().keys().name(),
-                context.codecs().values().name(), context.expiry()::isPast);
+                context.codecs().values().name(), this::mayBePast, context.expiry()::isPast);
         lookup = next;
         return next;
+    }
+
+    private boolean mayBePast(long expiry) {
+        return context.expiry().mayBePast(expiry, latestNodeNanos);
     }
 
     /// Returns the encoded value, `null` if there is none, or [ViewLookup#FAILED].
@@ -141,12 +148,17 @@ public final class MappedReads<K, V> {
             return -1;
         }
         MapCodecs<K, V> codecs = context.codecs();
+        int before = entries.size();
         for (ViewScan.Found found : part.entries()) {
-            if (!context.expiry().isPast(found.expiry())) {
+            if (!mayBePast(found.expiry())) {
                 byte[] key = Arrays.copyOfRange(found.head(), KeyValueBlock.HEADER_BYTES, found.head().length);
                 Stored<K> stored = new Stored<>(ArrayCodec.decode(codecs.keys(), key, 0, key.length), MemorySegment.ofArray(key));
                 entries.add(new ScannedEntry<>(stored, codecs.values(), MemorySegment.ofArray(found.value()),
                         context.expiry().lifeNanos(found.expiry())));
+            } else if (!context.expiry().isPast(found.expiry())) {
+                // Only the node can tell.
+                entries.subList(before, entries.size()).clear();
+                return -1;
             }
         }
         return part.next();

@@ -76,6 +76,15 @@ public final class ExpiryClock {
         return (nodeNanos.getAsLong() - instant >= 0 || latest.get() - instant >= 0) && now() - instant >= 0;
     }
 
+    /// Whether a call could find such an entry expired. It judges by this clock or the node's own, whichever is ahead.
+    public boolean mayBePast(long instant, LongSupplier latestNodeNanos) {
+        if (instant == NEVER) {
+            return false;
+        }
+        note();
+        return latestNodeNanos.getAsLong() - instant >= 0 || latest.get() - instant >= 0;
+    }
+
     /// Notes that the map has entries that expire.
     public void note() {
         if (!isInUse) {
