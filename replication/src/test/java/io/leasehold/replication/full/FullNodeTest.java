@@ -7,6 +7,7 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.rdma.Link;
 import io.leasehold.replication.full.Tenant.Kind;
 import io.leasehold.replication.full.Tenant.Shape;
 import io.leasehold.rig.TestCluster;
@@ -18,6 +19,7 @@ import io.leasehold.testkit.RunSeed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -130,6 +132,31 @@ final class FullNodeTest implements RunSeed.Reported {
     @Tag("long")
     void soDoesOneWithAnyKindOrMixture(Plan plan) throws Exception {
         aFullNodeRefuses_andGoesOn(plan);
+    }
+
+    /// One map is mapped while it fills, and the others only when no memory is left.
+    @Test
+    void aMappedReaderGoesOnAtAFullNode() throws Exception {
+        Plan plan = Plan.of(G1, shape(Kind.MAP, 8, 20_000, 0), shape(Kind.MAP, 8, 5000, 0), shape(Kind.MAP, 8, 20_000, 1));
+        try (TestCluster nodes = SmallNodeMain.cluster(root, 1, plan.mebibytes, plan.options).over(Link.SHARED_MEMORY)) {
+            Leasehold client = nodes.startAll().connect();
+            List<Tenant> tenants = open(client, plan);
+            var readers = range(0, 3).stream().map(i -> client.map("s" + i, Codec.BYTES, Codec.BYTES).timeout(LONG).open()).toList();
+            assertThat(readers.getFirst().readPath()).hasToString("mapped");
+            // The replica comes first, since the others would take its half of the memory.
+            List<Integer> added = new ArrayList<>(fill(tenants.subList(2, 3)));
+            added.addAll(0, fill(tenants.subList(0, 2)));
+            for (int i = 0; i < tenants.size(); i++) {
+                var reader = readers.get(i);
+                Await.until(LONG, "it is mapped", () -> reader.readPath().isMapped());
+                for (int item = 0; item < added.get(i); item++) {
+                    assertThat(Arrays.equals(reader.get(tenants.get(i).key(item)), tenants.get(i).value(item))).isTrue();
+                }
+            }
+            renew(tenants, added, _ -> true);
+            assertThat(readers.getFirst().get(tenants.getFirst().key(1))).isNull();
+            SmallNodeMain.assertAliveWithinTheirSize(nodes);
+        }
     }
 
     @Test

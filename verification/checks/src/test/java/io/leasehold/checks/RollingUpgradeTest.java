@@ -1,10 +1,15 @@
 package io.leasehold.checks;
 
 import static io.leasehold.checks.Version.CURRENT;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.checks.UpgradeLoad.Step;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.testkit.Await;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -43,8 +48,11 @@ final class RollingUpgradeTest {
     private void upgrade(Release release, Link link, List<Integer> order) throws Exception {
         try (TestCluster nodes = Version.startDurable(Collections.nCopies(3, Version.of(release)), directory);
                 ReleasedClient released = ReleasedClient.of(release, UpgradeLoad.class, link, nodes.endpoints());
-                UpgradeLoad current = new UpgradeLoad(link, nodes.endpoints())) {
+                UpgradeLoad current = new UpgradeLoad(link, nodes.endpoints());
+                Leasehold neighbour = DurableClient.connect(Link.SHARED_MEMORY, nodes.endpoints())) {
             run(released, current, Step.LISTEN, Step.BEGIN, Step.ADVANCE);
+            var probe = neighbour.map("probe", Codec.INT, Codec.INT).timeout(DurableData.TIMEOUT).replicas(3).partitions(1).open();
+            assertThat(probe.readPath().isMapped()).isFalse();
             for (int node : order) {
                 nodes.stop(node);
                 // The other two need each other now, whatever their versions.
@@ -52,8 +60,19 @@ final class RollingUpgradeTest {
                 nodes.node(node).release(CURRENT.classPath()).start();
                 current.awaitCaughtUp();
                 run(released, current, Step.ADVANCE);
+                readOwnWrites(probe);
             }
+            Await.until(DurableData.TIMEOUT, "the same handle maps the new nodes", () -> probe.readPath().isMapped());
+            readOwnWrites(probe);
             run(released, current, Step.STOP, Step.CHECK);
+        }
+    }
+
+    private static void readOwnWrites(RemoteHashMap<Integer, Integer> map) {
+        RemoteHashMap.ReadPath _ = map.readPath();
+        for (int value = 0; value < 3; value++) {
+            map.set(0, value);
+            assertThat(map.get(0)).isEqualTo(value);
         }
     }
 

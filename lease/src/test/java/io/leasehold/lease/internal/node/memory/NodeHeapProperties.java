@@ -85,11 +85,11 @@ final class NodeHeapProperties {
     }
 
     @Property(tries = 200)
-    void whatALeaseCanSeeIsNotHandedOutAgain(@ForAll long seed) {
+    void whatALeaseCanSeeIsNotHandedOutAgain(@ForAll long seed, @ForAll boolean isPaged) {
         Random random = new Random(seed);
         try (Arena arena = Arena.ofConfined()) {
             NodeMemory memory = new NodeMemory(arena.allocate(1 << 20), List.of(), THREADS, new Random(7));
-            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, account(), false));
+            NodeHeap heap = Objects.requireNonNull(NodeHeap.create(1, "heap", 128, memory, account(), isPaged));
             Model model = new Model();
             long nextLease = 1;
             for (int step = 0; step < 300; step++) {
