@@ -141,10 +141,29 @@ final class RaftRpcHandler {
         if (!span.equals(appended)) {
             awaitAppends();
         }
-        CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request).thenApply(said -> confirm(request, said));
+        CompletableFuture<AppendEntriesReplyProto> reply = (!span.equals(appended) && endsBeforeConfiguration(request)
+                ? acknowledgeStored(request) : server.appendEntriesAsync(request)).thenApply(said -> confirm(request, said));
         appending = appending.isDone() ? reply : CompletableFuture.allOf(appending, reply);
         appended = span;
         return reply;
+    }
+
+    /// Whether the log has all entries of an append already, and a configuration behind them, as when a later append has overtaken it.
+    private boolean endsBeforeConfiguration(AppendEntriesRequestProto request) {
+        if (request.getEntriesCount() == 0) {
+            return false;
+        }
+        TermIndex last = TermIndex.valueOf(request.getEntriesList().getLast());
+        return division.getRaftConf().getLogEntryIndex() > last.getIndex() && division.getRaftLog().contains(last);
+    }
+
+    /// Ratis forgets all configurations from an append's first entry on, also those that stay in the log. The replica would go on with
+    /// former voters. So Ratis gets only a heartbeat, and the leader the response to its entries.
+    private CompletableFuture<AppendEntriesReplyProto> acknowledgeStored(AppendEntriesRequestProto request) throws IOException {
+        TermIndex last = TermIndex.valueOf(request.getEntriesList().getLast());
+        return server.appendEntriesAsync(request.toBuilder().clearEntries().setPreviousLog(last.toProto()).build()).thenApply(said ->
+                said.getResult() != AppendEntriesReplyProto.AppendResult.SUCCESS ? said
+                        : said.toBuilder().setIsHearbeat(false).setMatchIndex(last.getIndex()).setNextIndex(last.getIndex() + 1).build());
     }
 
     private void awaitAppends() throws IOException {

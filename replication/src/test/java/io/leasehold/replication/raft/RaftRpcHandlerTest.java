@@ -267,6 +267,26 @@ final class RaftRpcHandlerTest {
     }
 
     @Test
+    void anOvertakenAppendTakesNoConfigurationBack() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "first"));
+        RaftConfigurationProto.Builder peers = RaftConfigurationProto.newBuilder();
+        Names.peers(FOUNDERS.subList(0, 2)).forEach(peer -> peers.addPeers(peer.getRaftPeerProto()));
+        assertAcknowledged(send(Transport.APPEND, AppendEntriesRequestProto.newBuilder().setServerRequest(from(1)).setLeaderTerm(1)
+                .setLeaderCommit(-1).setPreviousLog(TermIndex.valueOf(1, 0).toProto())
+                .addEntries(LogEntryProto.newBuilder().setTerm(1).setIndex(1).setConfigurationEntry(peers)).build()));
+
+        CompletableFuture<byte[]> late = append(1, "first");
+
+        assertAcknowledged(late);
+        assertThat(AppendEntriesReplyProto.parseFrom(late.join())).returns(0L, AppendEntriesReplyProto::getMatchIndex)
+                .returns(1L, AppendEntriesReplyProto::getNextIndex);
+        assertThat(groups.progress().getFirst().voters()).hasSize(2);
+        assertAcknowledged(append(2, "of a leader that has never had that configuration"));
+        assertThat(groups.progress().getFirst().voters()).hasSize(3);
+    }
+
+    @Test
     void anEntryThatWasAcknowledgedAndNeverAppliedIsMissed() throws IOException {
         disk.countDown();
         assertAcknowledged(append(1, "first", "second"));
