@@ -28,14 +28,14 @@ final class ResidentFaultsTest {
 
     @Test
     void anUncheckedPointerIsNoticed() {
-        assertDetects(PlantedFault.in(NODE + "memory.ChunkTable.find", "covers", SKIPPED_AS_TRUE), ForgedPointersTest.class,
+        assertDetects(PlantedFault.in(NODE + "memory.ChunkTable.indexOf", "covers", SKIPPED_AS_TRUE), ForgedPointersTest.class,
                 "p15_aCallStaysInItsHeap", "not to contain.*secret");
     }
 
     @Test
     void anIgnoredPolicyIsNoticed() {
-        assertDetects(PlantedFault.in(NODE + "call.EngineAuthoriser.review", "mayCallUpdates", SKIPPED_AS_TRUE), ResidentEngineTest.class,
-                "theEngineFollowsAChangedPolicy", "a write without the right");
+        assertDetects(PlantedFault.in(NODE + "call.EngineAuthoriser.reviewWriting", "mayCallUpdates", SKIPPED_AS_TRUE),
+                ResidentEngineTest.class, "theEngineFollowsAChangedPolicy", "a write without the right");
     }
 
     @Test

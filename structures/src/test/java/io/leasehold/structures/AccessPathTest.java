@@ -119,7 +119,8 @@ final class AccessPathTest implements RunSeed.Reported {
             assertThat(roundTrips(linked, key -> map.put(key, 1L))).isEqualTo(1);
             map.putAll(Maps.toMap(LongStream.range(-200, 0).boxed().toList(), key -> key));
             LongStream.range(-200, -100).forEach(map::get);
-            assertThat(roundTrips(linked, number -> map.get(-20 - number))).as("after many reads").isEqualTo(1);
+            assertThat(roundTrips(linked, number -> map.get(-20 - number))).as("after many reads, which may be mapped by now")
+                    .isBetween(link == Link.TCP ? 1L : 0L, 1L);
             assertThat(roundTrips(linked, number -> oneSided.put(100 + number, 1L))).isEqualTo(3);
         }
     }

@@ -53,6 +53,10 @@ final class ChunkTable {
         while (starts[at + 1] <= offset) {
             at++;
         }
-        return lengthBytes <= ends[at] - offset ? at : -1;
+        return covers(at, offset, lengthBytes) ? at : -1;
+    }
+
+    private boolean covers(int at, long offset, long lengthBytes) {
+        return lengthBytes <= ends[at] - offset;
     }
 }
