@@ -5,9 +5,11 @@ import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.load.Loads;
+import io.leasehold.structures.internal.client.map.load.ReservedLoad;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
+import io.leasehold.structures.internal.client.map.view.StoredEntries;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -87,6 +89,40 @@ public final class RemoteCache<K, V> implements RemoteStructure {
     /// leave out those that have no value. It runs again for keys that such a caller then gives up. Entries for other keys are ignored.
     public Map<K, V> getAll(Collection<? extends K> keys, Function<? super Set<K>, ? extends Map<? extends K, ? extends V>> loader) {
         return loads.getAll(keys, Objects.requireNonNull(loader, "loader"));
+    }
+
+    /// Begins a load of `key` that the caller ends later, on any thread, for code that cannot pass a loader. Reserve before you read the
+    /// source. It waits for no other caller, and takes no entry's place. Callers with a loader wait for it.
+    ///
+    /// @return `null` if the key has an entry, or the node has no room for another load
+    public @Nullable Reservation<V> reserve(K key) {
+        ReservedLoad<V> load = loads.reserve(key);
+        return load == null ? null : new Reservation<>(load);
+    }
+
+    /// The right to store the value of a key, until somebody writes or removes that key. The client renews it for up to an hour.
+    /// Thread-safe.
+    ///
+    /// @param <V> the values
+    public static final class Reservation<V> implements AutoCloseable {
+        private final ReservedLoad<V> load;
+
+        private Reservation(ReservedLoad<V> load) {
+            this.load = load;
+        }
+
+        /// Ends the reservation, and stores the value unless it may be stale. Returns whether it has.
+        ///
+        /// @throws IllegalArgumentException if the value is too long; the reservation then stays
+        public boolean fill(V value) {
+            return load.fill(Objects.requireNonNull(value, "value"));
+        }
+
+        /// Ends the reservation, unless it has ended. It does not throw.
+        @Override
+        public void close() {
+            load.giveUp();
+        }
     }
 
     /// How often a loader has stood in for the cache in calls of this handle. It asks no node. A warning each minute names the reason.
@@ -195,6 +231,21 @@ public final class RemoteCache<K, V> implements RemoteStructure {
     /// Removes all entries, and keeps the loads that are under way from being stored. Entries that are written meanwhile may stay.
     public void clear() {
         map.clear();
+    }
+
+    /// The number of partitions. Each lies on one node, so its keys fail together. A cache that is created again may have another number.
+    public int partitions() {
+        return store().partitions();
+    }
+
+    /// The partition of a key, from 0. It asks no node.
+    public int partitionOf(K key) {
+        return store().partitionOf(ArrayCodec.encode(store().codecs().keys(), Objects.requireNonNull(key, "key")));
+    }
+
+    /// As [#clear], for one partition. It needs only that one's node.
+    public void clearPartition(int partition) {
+        new StoredEntries<>(share, 0).clearPartition(Objects.checkIndex(partition, partitions()));
     }
 
     /// The statistics, for a round trip to each partition.

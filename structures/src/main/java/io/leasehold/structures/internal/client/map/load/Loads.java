@@ -157,6 +157,11 @@ public final class Loads<K, V> {
         return calls.runAll("a load", List.of(fill)).getFirst().outcome() == ManagedProtocol.GRANTED;
     }
 
+    /// See [ReservedLoad#begin].
+    public @Nullable ReservedLoad<V> reserve(K key) {
+        return ReservedLoad.begin(calls, renewer, calls.encode(key));
+    }
+
     /// Sets [Flight#lifeNanos] of this thread's load of `key`, and returns whether that has a claim.
     public boolean setLifeOfLoad(K key, long lifeNanos) {
         Flight flight = ownFlight(key);

@@ -5,15 +5,17 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /// Renews the claims of a handle's loaders together, for as long as there are any. Thread-safe.
 final class Renewer {
     private final CacheCalls<?, ?> calls;
-    private final Set<Flight> claimed = ConcurrentHashMap.newKeySet();
+    /// Each says whether it is still wanted.
+    private final Map<Flight, BooleanSupplier> claimed = new ConcurrentHashMap<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
 
     Renewer(CacheCalls<?, ?> calls) {
@@ -21,7 +23,11 @@ final class Renewer {
     }
 
     void add(Flight flight) {
-        claimed.add(flight);
+        addWhile(flight, () -> true);
+    }
+
+    void addWhile(Flight flight, BooleanSupplier isWanted) {
+        claimed.put(flight, isWanted);
         schedule();
     }
 
@@ -37,9 +43,10 @@ final class Renewer {
 
     private void renew() {
         try {
+            claimed.values().removeIf(isWanted -> !isWanted.getAsBoolean());
             boolean _ = Renewing.run(() -> {
-                calls.tell(claimed.stream().map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array()))
-                        .toList());
+                calls.tell(claimed.keySet().stream()
+                        .map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array())).toList());
                 return true;
             });
         } finally {

@@ -315,10 +315,19 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         }
     }
 
-    /// It puts off the partitions that it cannot reach, so that a caller gets all other entries before the failure.
     @Override
     public Supplier<List<ScannedEntry<K, V>>> scan() {
-        Deque<Walk> ahead = partitions.stream().map(Walk::new).collect(Collectors.toCollection(ArrayDeque::new));
+        return scan(partitions);
+    }
+
+    @Override
+    public Supplier<List<ScannedEntry<K, V>>> scanOf(int partition) {
+        return scan(List.of(partitions.get(partition)));
+    }
+
+    /// It puts off the partitions that it cannot reach, so that a caller gets all other entries before the failure.
+    private Supplier<List<ScannedEntry<K, V>>> scan(List<PartitionRoute<K, V>> some) {
+        Deque<Walk> ahead = some.stream().map(Walk::new).collect(Collectors.toCollection(ArrayDeque::new));
         return () -> {
             while (!ahead.isEmpty()) {
                 Walk walk = ahead.getFirst();

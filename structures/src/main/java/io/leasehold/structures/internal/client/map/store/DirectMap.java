@@ -220,6 +220,11 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         return () -> map.call(walk::next);
     }
 
+    @Override
+    public Supplier<List<ScannedEntry<K, V>>> scanOf(int partition) {
+        return scan();
+    }
+
     /// A listener reads again and again. That must not keep a handle that has once written from giving its memory and leases back.
     EventPage events(Position after) {
         Function<MapEngine<K, V>, EventPage> read = map -> {

@@ -113,12 +113,21 @@ public final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
         return store.apply(MapStore::count);
     }
 
-    /// A scan stays on the map that its first step has reached.
     @Override
     public Supplier<List<ScannedEntry<K, V>>> scan() {
+        return scan(MapStore::scan);
+    }
+
+    @Override
+    public Supplier<List<ScannedEntry<K, V>>> scanOf(int partition) {
+        return scan(map -> map.scanOf(Math.min(partition, map.partitions() - 1)));
+    }
+
+    /// A scan stays on the map that its first step has reached.
+    private Supplier<List<ScannedEntry<K, V>>> scan(Function<UnreplicatedMap<K, V>, Supplier<List<ScannedEntry<K, V>>>> begin) {
         List<Supplier<List<ScannedEntry<K, V>>>> begun = new ArrayList<>(1);
         return () -> !begun.isEmpty() ? begun.getFirst().get() : store.apply(map -> {
-            Supplier<List<ScannedEntry<K, V>>> groups = map.scan();
+            Supplier<List<ScannedEntry<K, V>>> groups = begin.apply(map);
             List<ScannedEntry<K, V>> first = groups.get();
             begun.add(groups);
             return first;

@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.EvolvingCodec;
@@ -212,6 +213,20 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     public void clear() {
         boolean _ = removeByScan(() -> deleteAll(store.get().scan()) > 0);
+    }
+
+    /// As [#clear], for one partition of a cache.
+    public void clearPartition(int partition) {
+        UnreplicatedMap<K, V> cache = (UnreplicatedMap<K, V>) store.get();
+        try {
+            cache.onPartition(partition, map -> {
+                map.endLoads();
+                return map;
+            });
+            deleteAll(cache.scanOf(partition));
+        } finally {
+            cache.clearNearCache();
+        }
     }
 
     private long deleteAll(Supplier<List<ScannedEntry<K, V>>> scan) {
