@@ -51,6 +51,18 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Clusters. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-rig</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Property tests. -->
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Unit tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -85,8 +85,9 @@ public final class LeaseholdRegionFactory implements RegionFactory {
         return Objects.requireNonNull(started, "the region factory has not been started");
     }
 
+    /// All keys of a region depend on its log, so it is undivided.
     private FailSafeCache cacheOf(String region) {
-        return started().caches.get(qualify(region), FORMAT);
+        return started().caches.get(qualify(region), FORMAT, false);
     }
 
     private RegionStore storeOf(String region) {

@@ -4,7 +4,6 @@ import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.integration.internal.ObjectKeys;
-import io.leasehold.structures.RemoteCache;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.hibernate.cache.spi.QueryResultsRegion;
@@ -67,7 +66,7 @@ final class QueryRegion extends AbstractRegion implements QueryResultsRegion {
 
     @Override
     public void clear() {
-        boolean _ = cache.change(null, RemoteCache::clear);
+        cache.clear();
     }
 
     @Override

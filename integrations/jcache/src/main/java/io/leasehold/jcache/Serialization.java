@@ -70,12 +70,10 @@ final class Serialization {
     }
 
     private Object read(byte[] bytes, BiConsumer<ObjectStreamClass, Class<?>> onClass) {
-        return Objects.requireNonNull(CheckedInput.read(bytes, description -> {
-            check(description.getName());
-            Class<?> type = classes.loadTrusted(description.getName());
-            onClass.accept(description, type);
-            return type;
-        }), "it is null");
+        return Objects.requireNonNull(CheckedInput.read(bytes, name -> {
+            check(name);
+            return classes.loadTrusted(name);
+        }, onClass), "it is null");
     }
 
     private void check(String name) {

@@ -5,16 +5,19 @@ import java.io.IOException;
 import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectStreamClass;
+import java.net.URL;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Deserializes bytes that anybody may have written. It loads no class by itself, and bounds the depth and the memory of the result.
+/// Deserializes bytes that anybody may have written. It loads no class by itself, and bounds its work and the depth and the memory of the
+/// result.
 public final class CheckedInput extends ObjectInputStream {
-    private static final int DEPTH_MAX = 100;
+    static final int DEPTH_MAX = 500;
     /// An element takes at least a byte, but a hash table asks for up to so many slots for each.
     private static final int SLOTS_PER_BYTE = 8;
     private static final Pattern ARRAY = Pattern.compile("\\[+(?:L(.+);|[ZBCSIJFD])");
@@ -26,9 +29,9 @@ public final class CheckedInput extends ObjectInputStream {
     /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
     private long slotsLeft;
 
-    private CheckedInput(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver,
+    private CheckedInput(byte[] bytes, int length, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver,
             @Nullable ClassDescriptions descriptions) throws IOException {
-        super(new ByteArrayInputStream(bytes));
+        super(new ByteArrayInputStream(bytes, 0, length));
         this.classes = classes;
         this.resolver = resolver;
         this.descriptions = descriptions;
@@ -40,17 +43,22 @@ public final class CheckedInput extends ObjectInputStream {
 
     /// Returns the first object.
     ///
-    /// @param classes loads a class, or refuses it by throwing
+    /// @param load loads a class, or refuses it by throwing
+    /// @param onClass sees each class with its stored description
     /// @throws IllegalArgumentException if the bytes are malformed
-    public static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes) {
-        return read(bytes, classes, part -> part, null);
+    public static @Nullable Object read(byte[] bytes, Function<String, Class<?>> load, BiConsumer<ObjectStreamClass, Class<?>> onClass) {
+        return read(bytes, new StreamGraph.Classes(load, name -> !name.startsWith("java.")), onClass, part -> part, null);
     }
 
-    static @Nullable Object read(byte[] bytes, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver,
-            @Nullable ClassDescriptions descriptions) {
-        try (CheckedInput in = new CheckedInput(bytes, classes, resolver, descriptions)) {
+    static @Nullable Object read(byte[] bytes, StreamGraph.Classes classes, BiConsumer<ObjectStreamClass, Class<?>> onClass,
+            UnaryOperator<@Nullable Object> resolver, @Nullable ClassDescriptions descriptions) {
+        try (CheckedInput in = new CheckedInput(bytes, StreamGraph.check(bytes, descriptions, classes), description -> {
+            Class<?> type = classes.load().apply(description.getName());
+            onClass.accept(description, type);
+            return type;
+        }, resolver, descriptions)) {
             return in.readObject();
-        } catch (IOException | ClassNotFoundException e) {
+        } catch (IOException | ClassNotFoundException | StackOverflowError e) {
             throw new IllegalArgumentException(e.toString(), e);
         }
     }
@@ -83,7 +91,7 @@ public final class CheckedInput extends ObjectInputStream {
     }
 
     @Override
-    protected @Nullable Object resolveObject(@Nullable Object part) {
-        return resolver.apply(part);
+    protected @Nullable Object resolveObject(@Nullable Object part) throws IOException {
+        return part instanceof URL url ? UnresolvedUrls.of(url) : resolver.apply(part);
     }
 }

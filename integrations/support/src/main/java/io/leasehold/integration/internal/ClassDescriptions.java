@@ -11,8 +11,11 @@ import java.io.InvalidClassException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Writes and reads the descriptions of classes within a serialized value. Thread-safe.
 ///
@@ -23,8 +26,11 @@ final class ClassDescriptions {
     private static final int KNOWN_BYTES_MAX = 1 << 20;
 
     private final Consumer<ObjectStreamClass> check;
-    private final Cache<String, ObjectStreamClass> known = Caffeine.newBuilder().executor(Runnable::run).maximumWeight(KNOWN_BYTES_MAX)
-            .<String, ObjectStreamClass>weigher((bytes, _) -> bytes.length()).build();
+    private final Cache<String, Known> known = Caffeine.newBuilder().executor(Runnable::run).maximumWeight(KNOWN_BYTES_MAX)
+            .<String, Known>weigher((bytes, _) -> bytes.length()).build();
+
+    private record Known(ObjectStreamClass description, StreamGraph.Layout layout) {
+    }
 
     /// @param check sees each new description, and refuses it by throwing
     ClassDescriptions(Consumer<ObjectStreamClass> check) {
@@ -46,16 +52,30 @@ final class ClassDescriptions {
     ObjectStreamClass read(DataInput from) throws IOException, ClassNotFoundException {
         byte[] bytes = new byte[from.readUnsignedShort()];
         from.readFully(bytes);
+        return known(bytes).description;
+    }
+
+    StreamGraph.Layout layoutIn(ByteBuffer from) throws IOException, ClassNotFoundException {
+        byte[] bytes = new byte[from.getChar()];
+        from.get(bytes);
+        return known(bytes).layout;
+    }
+
+    private Known known(byte[] bytes) throws IOException, ClassNotFoundException {
         String key = new String(bytes, StandardCharsets.ISO_8859_1);
-        ObjectStreamClass description = known.getIfPresent(key);
-        if (description == null) {
-            try (Parser parser = new Parser(bytes)) {
-                description = parser.parse();
+        Known found = known.getIfPresent(key);
+        if (found == null) {
+            try (Parser parser = new Parser(bytes); Parser again = new Parser(bytes)) {
+                ObjectStreamClass description = parser.parse();
+                check.accept(description);
+                int[] sizes = Stream.of(description.getFields()).mapToInt(field -> StreamGraph.Layout.bytesOf(field.getTypeCode()))
+                        .toArray();
+                found = new Known(description, new StreamGraph.Layout(description.getName(), again.flags(), IntStream.of(sizes).sum(),
+                        (int) IntStream.of(sizes).filter(size -> size == 0).count()));
             }
-            check.accept(description);
-            known.put(key, description);
+            known.put(key, found);
         }
-        return description;
+        return found;
     }
 
     private static final class Printer extends ObjectOutputStream {
@@ -76,6 +96,12 @@ final class ClassDescriptions {
 
         ObjectStreamClass parse() throws IOException, ClassNotFoundException {
             return readClassDescriptor();
+        }
+
+        /// They follow the name and the version, and a description does not show them.
+        int flags() throws IOException {
+            skipNBytes(readUnsignedShort() + (long) Long.BYTES);
+            return readByte();
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.integration.internal;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Iterables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.CacheBuilder;
@@ -9,153 +10,229 @@ import io.leasehold.structures.RemoteCache;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// A cache that an application can do without. Thread-safe.
 ///
 /// After a failure its callers get misses at once, and it notes the keys that they change. A thread in the background reaches the nodes
-/// again, and removes those keys before anybody in this process reads.
+/// again, and removes those keys before anybody in this process reads. All that holds for one *part*: a partition, or the whole cache if
+/// that is not open yet or its keys depend on each other.
 public final class FailSafeCache implements AutoCloseable {
-    /// The key that is removed before all others.
+    /// In an undivided cache, the key that is removed before all others.
     public static final String FIRST_KEY = "";
 
     private static final System.Logger LOG = System.getLogger(FailSafeCache.class.getName());
-    /// With more unconfirmed keys the cache is cleared.
-    private static final int KEYS_MAX = 10_000;
-    /// After so long an outage it is cleared too, since another process may have ended with unconfirmed keys.
-    private static final long LONG_OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final int WHOLE = -1;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+    /// Among so many keys for each partition, every partition has one.
+    private static final int PROBES_PER_PARTITION = 64;
 
     public final String name;
     public final Warnings warnings;
 
-    private final Warnings outages;
+    private final Warnings failures;
     private final Supplier<CacheBuilder<String, byte[]>> builder;
+    private final boolean isDivided;
     private final Duration timeout;
     private final LongSupplier clock;
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final long firstDeadline;
     private volatile @Nullable Handles handles;
-    private volatile State state = State.OPENING;
-    private volatile @Nullable RuntimeException failure;
-    // The monitor guards these, and each change of the state.
-    private Set<String> unconfirmed = new HashSet<>();
-    private boolean mustClear;
+    // The monitor guards each change of these.
+    private final Map<Integer, Outage> outages = new ConcurrentHashMap<>(Map.of(WHOLE, new Outage()));
+    private boolean mustProbeAll;
     private boolean isRecovering;
-    private long failedNanos;
-
-    private enum State {
-        OPENING, DOWN,
-        /// Changes reach the nodes again, so that the unconfirmed keys come to an end.
-        CATCHING_UP,
-        UP, CLOSED
-    }
+    private boolean isClosed;
 
     /// @param patient waits for the loaders of others as long as a cache does by default
     private record Handles(RemoteCache<String, byte[]> quick, RemoteCache<String, byte[]> patient) {
+        void close() {
+            quick.close();
+            patient.close();
+        }
     }
 
     /// Opens the cache in the background.
-    public FailSafeCache(String name, Supplier<CacheBuilder<String, byte[]>> builder, Duration timeout, LongSupplier clock) {
+    ///
+    /// @param isDivided whether each partition has outages of its own
+    public FailSafeCache(String name, Supplier<CacheBuilder<String, byte[]>> builder, boolean isDivided, Duration timeout,
+            LongSupplier clock) {
         this.name = name;
         this.builder = builder;
+        this.isDivided = isDivided;
         this.timeout = timeout;
         this.clock = clock;
         warnings = new Warnings("cache '" + name + "'", clock);
-        outages = new Warnings("cache '" + name + "'", clock);
+        failures = new Warnings("cache '" + name + "'", clock);
         // A JVM that is starting needs longer.
         firstDeadline = clock.getAsLong() + 3 * timeout.toNanos();
         startRecovery();
     }
 
-    private State state() {
-        if (state == State.OPENING) {
-            boolean _ = Uninterruptibles.awaitUninterruptibly(firstAttempt, firstDeadline - clock.getAsLong(), TimeUnit.NANOSECONDS);
+    private RemoteCache<String, byte[]> quick() {
+        return Objects.requireNonNull(handles).quick;
+    }
+
+    private boolean isAllUp() {
+        if (firstAttempt.getCount() > 0) {
+            Uninterruptibles.awaitUninterruptibly(firstAttempt, firstDeadline - clock.getAsLong(), TimeUnit.NANOSECONDS);
         }
-        return state;
+        return outages.isEmpty();
     }
 
-    /// Why callers do without the cache, if they do.
-    public Optional<String> trouble() {
-        RuntimeException cause = failure;
-        return state() == State.UP ? Optional.empty() : Optional.of(cause == null ? "no node has responded yet" : cause.toString());
+    private boolean isUp(String key) {
+        // The outages of the partitions begin before that of the whole ends.
+        return isAllUp() || (!outages.containsKey(WHOLE) && !outages.containsKey(partOf(key)));
     }
 
-    /// Returns the result, or `null` if the cache is unavailable. The operation may store only what is right at any later time.
-    public <T> @Nullable T read(Function<RemoteCache<String, byte[]>, @Nullable T> operation) {
+    private int partOf(String key) {
         try {
-            return state() == State.UP ? operation.apply(Objects.requireNonNull(handles).quick) : null;
+            return !isDivided || outages.containsKey(WHOLE) ? WHOLE : quick().partitionOf(key);
+        } catch (IllegalStateException _) {
+            // The client has closed.
+            return WHOLE;
+        }
+    }
+
+    /// Why callers do without some of the cache, if they do.
+    public Optional<String> trouble() {
+        if (isAllUp()) {
+            return Optional.empty();
+        }
+        synchronized (this) {
+            return outages.entrySet().stream().findAny().map(one -> (one.getKey() == WHOLE ? "" : outages.size() + " partitions: ")
+                    + one.getValue().reason());
+        }
+    }
+
+    /// Returns the result, or `null` if the key is unavailable. The operation may store only what is right at any later time.
+    public <T> @Nullable T read(String key, Function<RemoteCache<String, byte[]>, @Nullable T> operation) {
+        try {
+            return isUp(key) ? operation.apply(quick()) : null;
         } catch (LeaseException | IllegalStateException e) {
             if (!Thread.currentThread().isInterrupted()) {
-                fail(e);
+                failAt(key, e, Set.of());
             }
             return null;
         }
     }
 
-    /// The handle for reads with a loader, or `null` if the cache is unavailable.
-    public @Nullable RemoteCache<String, byte[]> loading() {
-        return state() == State.UP ? Objects.requireNonNull(handles).patient : null;
+    /// As [#read(String, Function)], for an operation that may need any part.
+    public <T> @Nullable T read(Function<RemoteCache<String, byte[]>, @Nullable T> operation) {
+        if (!isDivided) {
+            return read(FIRST_KEY, operation);
+        }
+        try {
+            return isAllUp() ? operation.apply(quick()) : null;
+        } catch (LeaseException | IllegalStateException _) {
+            inParallel(partitions(), part -> tryProbe(quick(), part));
+            return null;
+        }
+    }
+
+    /// The handle for reads with a loader, or `null` if the key is unavailable.
+    public @Nullable RemoteCache<String, byte[]> loading(String key) {
+        return isUp(key) ? Objects.requireNonNull(handles).patient : null;
     }
 
     /// Runs an operation that replaces or removes entries, and returns whether the nodes have confirmed it. If not, the entries go later.
     ///
-    /// @param keys `null` for all
+    /// @param keys `null` for all; of a divided cache it takes one key
     public boolean change(@Nullable Collection<String> keys, Consumer<RemoteCache<String, byte[]>> operation) {
-        while (true) {
-            State seen = state();
-            RuntimeException cause = null;
-            if (seen == State.UP || seen == State.CATCHING_UP) {
-                try {
-                    operation.accept(Objects.requireNonNull(handles).quick);
-                    return true;
-                } catch (RuntimeException e) {
-                    cause = e;
-                }
-            }
-            synchronized (this) {
-                if (cause != null) {
-                    fail(cause);
-                }
-                if (state != State.UP && state != State.CATCHING_UP) {
-                    note(keys);
-                    return false;
-                }
-            }
+        String key = isDivided ? Iterables.getOnlyElement(Objects.requireNonNull(keys)) : FIRST_KEY;
+        if (!isAllUp() && tryNote(() -> partOf(key), keys)) {
+            return false;
+        }
+        try {
+            operation.accept(quick());
+            return true;
+        } catch (RuntimeException e) {
+            failAt(key, e, keys);
+            return false;
         }
     }
 
-    private synchronized void note(@Nullable Collection<String> keys) {
-        if (keys == null || mustClear || unconfirmed.size() + keys.size() > KEYS_MAX) {
-            mustClear = true;
-            unconfirmed.clear();
-        } else {
-            unconfirmed.addAll(keys);
-        }
-    }
-
-    private synchronized void fail(RuntimeException cause) {
-        if (state == State.CLOSED) {
+    /// Removes all entries that it can reach, and the others later.
+    public void clear() {
+        if (!isDivided) {
+            change(null, RemoteCache::clear);
             return;
         }
-        if (state == State.UP || state == State.OPENING) {
-            failedNanos = clock.getAsLong();
+        try {
+            if (isAllUp()) {
+                quick().clear();
+                return;
+            }
+        } catch (RuntimeException e) {
+            LOG.log(Level.DEBUG, "the partitions are cleared one by one", e);
         }
-        failure = cause;
-        state = State.DOWN;
-        firstAttempt.countDown();
-        outages.warn("is unavailable, and the application goes on without it", cause);
-        startRecovery();
+        if (!tryNote(() -> WHOLE, null)) {
+            inParallel(partitions(), this::clear);
+        }
+    }
+
+    private void clear(int part) {
+        try {
+            if (!tryNote(() -> part, null)) {
+                remove(quick(), part, new Outage.Debt(null));
+            }
+        } catch (RuntimeException e) {
+            fail(part, e, null);
+        }
+    }
+
+    private List<Integer> partitions() {
+        try {
+            return IntStream.range(0, quick().partitions()).boxed().toList();
+        } catch (IllegalStateException _) {
+            return List.of(WHOLE);
+        }
+    }
+
+    /// Notes the keys if their part is down.
+    private synchronized boolean tryNote(IntSupplier part, @Nullable Collection<String> keys) {
+        Outage outage = outages.get(part.getAsInt());
+        boolean isDown = outage != null && !outage.isCatchingUp();
+        if (isDown) {
+            Objects.requireNonNull(outage).note(keys);
+        }
+        return isDown;
+    }
+
+    /// A node has several partitions, and callers should not have to wait for each.
+    private synchronized void failAt(String key, RuntimeException cause, @Nullable Collection<String> keys) {
+        mustProbeAll |= !outages.containsKey(partOf(key));
+        fail(partOf(key), cause, keys);
+    }
+
+    private synchronized void fail(int part, RuntimeException cause, @Nullable Collection<String> keys) {
+        Outage outage = outages.computeIfAbsent(part, _ -> new Outage());
+        outage.fail(cause, clock.getAsLong());
+        if (keys == null || !keys.isEmpty()) {
+            outage.note(keys);
+        }
+        if (!isClosed) {
+            failures.warn((part == WHOLE ? "is" : "has a partition that is") + " unavailable, and the application goes on without it",
+                    cause);
+            startRecovery();
+        }
     }
 
     /// A platform thread, since the application may keep all virtual ones busy.
@@ -167,49 +244,85 @@ public final class FailSafeCache implements AutoCloseable {
     }
 
     private void recover() {
-        while (state != State.CLOSED) {
+        do {
             try {
-                if (catchUp()) {
-                    return;
-                }
+                RemoteCache<String, byte[]> cache = opened().quick;
+                inParallel(takeWork(cache), part -> catchUp(cache, part));
             } catch (RuntimeException e) {
-                fail(e);
+                fail(WHOLE, e, Set.of());
+            }
+            firstAttempt.countDown();
+            if (!outages.isEmpty()) {
                 Uninterruptibles.sleepUninterruptibly(RETRY_PAUSE);
+            }
+        } while (goesOnRecovering());
+    }
+
+    private synchronized boolean goesOnRecovering() {
+        isRecovering = !isClosed && !outages.isEmpty();
+        return isRecovering;
+    }
+
+    /// Returns the parts to look at. The outage of a divided cache becomes one of each partition.
+    private synchronized List<Integer> takeWork(RemoteCache<String, byte[]> cache) {
+        Outage whole = outages.get(WHOLE);
+        if (isDivided && whole != null && !isClosed) {
+            for (int part : IntStream.range(0, cache.partitions()).toArray()) {
+                outages.putIfAbsent(part, whole.of(key -> cache.partitionOf(key) == part));
+            }
+            outages.remove(WHOLE);
+        }
+        Set<Integer> parts = new TreeSet<>(outages.keySet());
+        if (isDivided && mustProbeAll) {
+            parts.addAll(partitions());
+        }
+        mustProbeAll = false;
+        return isClosed ? List.of() : List.copyOf(parts);
+    }
+
+    private static void inParallel(List<Integer> parts, IntConsumer step) {
+        List<Thread> others = parts.stream().skip(1).map(part -> Thread.ofVirtual().start(() -> step.accept(part))).toList();
+        parts.stream().limit(1).forEach(step::accept);
+        others.forEach(Uninterruptibles::joinUninterruptibly);
+    }
+
+    private boolean tryProbe(RemoteCache<String, byte[]> cache, int part) {
+        try {
+            if (part == WHOLE) {
+                CacheStats _ = cache.stats();
+            } else {
+                boolean _ = cache.asMap().containsKey(IntStream.range(0, PROBES_PER_PARTITION * cache.partitions())
+                        .mapToObj(Integer::toString).filter(key -> cache.partitionOf(key) == part).findFirst().orElse(FIRST_KEY));
+            }
+            return true;
+        } catch (RuntimeException e) {
+            fail(part, e, Set.of());
+            return false;
+        }
+    }
+
+    private void catchUp(RemoteCache<String, byte[]> cache, int part) {
+        boolean isReached = tryProbe(cache, part);
+        Outage outage = outages.get(part);
+        if (outage == null) {
+            return;
+        }
+        try {
+            remove(cache, part, beginCatchingUp(part, outage, isReached));
+        } catch (RuntimeException e) {
+            fail(part, e, Set.of());
+        }
+        synchronized (this) {
+            if (outage.isCatchingUp() && !isClosed && outages.remove(part, outage) && outages.isEmpty()) {
+                LOG.log(outage.hasFailed() ? Level.INFO : Level.DEBUG, () -> "cache '" + name + "' is available");
             }
         }
     }
 
-    private boolean catchUp() {
-        RemoteCache<String, byte[]> cache = opened().quick;
-        CacheStats _ = cache.stats();
-        Set<String> keys;
-        boolean clears;
-        synchronized (this) {
-            if (state == State.CLOSED) {
-                return true;
-            }
-            clears = mustClear || (state == State.DOWN && clock.getAsLong() - failedNanos > LONG_OUTAGE_NANOS);
-            keys = unconfirmed;
-            unconfirmed = new HashSet<>();
-            mustClear = false;
-            state = clears || !keys.isEmpty() ? State.CATCHING_UP : State.UP;
-        }
-        try {
-            remove(cache, clears ? null : keys);
-        } catch (RuntimeException e) {
-            note(clears ? null : keys);
-            throw e;
-        }
-        synchronized (this) {
-            if (state == State.DOWN) {
-                return false;
-            }
-            state = state == State.CLOSED ? State.CLOSED : State.UP;
-            isRecovering = false;
-        }
-        firstAttempt.countDown();
-        LOG.log(failure == null ? Level.DEBUG : Level.INFO, () -> "cache '" + name + "' is available");
-        return true;
+    /// While one node of an undivided cache is down, the keys go at least at the others.
+    private synchronized Outage.Debt beginCatchingUp(int part, Outage outage, boolean isReached) {
+        return isReached && !isClosed ? outage.beginCatchingUp(clock.getAsLong())
+                : part == WHOLE && outage.takeNews() ? outage.debt() : new Outage.Debt(Set.of());
     }
 
     private Handles opened() {
@@ -227,13 +340,20 @@ public final class FailSafeCache implements AutoCloseable {
         return both;
     }
 
-    private static void remove(RemoteCache<String, byte[]> cache, @Nullable Set<String> keys) {
-        if (keys == null || !keys.isEmpty()) {
-            boolean _ = cache.remove(FIRST_KEY);
-            if (keys == null) {
+    private void remove(RemoteCache<String, byte[]> cache, int part, Outage.Debt debt) {
+        Set<String> keys = debt.keys();
+        try {
+            if (!isDivided && !debt.isEmpty()) {
+                cache.remove(FIRST_KEY);
+            }
+        } finally {
+            // They go again after the first key, if that has failed.
+            if (keys != null) {
+                cache.asMap().removeAll(keys);
+            } else if (part == WHOLE) {
                 cache.clear();
-            } else {
-                long _ = cache.asMap().removeAll(keys);
+            } else if (part < cache.partitions()) {
+                cache.clearPartition(part);
             }
         }
     }
@@ -241,27 +361,27 @@ public final class FailSafeCache implements AutoCloseable {
     /// Makes a last attempt to remove the unconfirmed keys.
     @Override
     public void close() {
-        Set<String> keys;
+        Map<Integer, Outage.Debt> debts = new HashMap<>();
         synchronized (this) {
-            // The keys of a recovery that is under way are not at hand.
-            keys = mustClear || state == State.CATCHING_UP ? null : Set.copyOf(unconfirmed);
-            unconfirmed.clear();
-            mustClear = false;
-            state = State.CLOSED;
+            if (isClosed) {
+                return;
+            }
+            isClosed = true;
+            outages.forEach((part, outage) -> debts.put(part, outage.debt()));
+            outages.put(WHOLE, new Outage());
         }
+        debts.values().removeIf(Outage.Debt::isEmpty);
         Handles both = handles;
-        try {
-            if (keys == null || !keys.isEmpty()) {
+        inParallel(List.copyOf(debts.keySet()), part -> {
+            try {
                 Preconditions.checkState(both != null, "no node has responded");
-                remove(Objects.requireNonNull(both).quick, keys);
+                remove(quick(), part, Objects.requireNonNull(debts.get(part)));
+            } catch (LeaseException | IllegalStateException e) {
+                LOG.log(Level.ERROR, "cache '" + name + "' may keep entries that this process has evicted; destroy the cache: " + e);
             }
-        } catch (LeaseException | IllegalStateException e) {
-            LOG.log(Level.ERROR, "cache '" + name + "' may keep entries that this process has evicted; destroy the cache: " + e);
-        } finally {
-            if (both != null) {
-                both.quick.close();
-                both.patient.close();
-            }
+        });
+        if (both != null) {
+            both.close();
         }
     }
 }

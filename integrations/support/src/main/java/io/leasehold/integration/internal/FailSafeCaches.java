@@ -47,8 +47,9 @@ public final class FailSafeCaches implements AutoCloseable {
     /// Returns at once.
     ///
     /// @param format names the encoding of the values, so that no other program takes them for its own
-    public FailSafeCache get(String name, String format) {
-        return caches.computeIfAbsent(name, _ -> new FailSafeCache(prefix + name, () -> builder(name, format), timeout, clock));
+    /// @param isDivided whether each partition has outages of its own
+    public FailSafeCache get(String name, String format, boolean isDivided) {
+        return caches.computeIfAbsent(name, _ -> new FailSafeCache(prefix + name, () -> builder(name, format), isDivided, timeout, clock));
     }
 
     private CacheBuilder<String, byte[]> builder(String name, String format) {

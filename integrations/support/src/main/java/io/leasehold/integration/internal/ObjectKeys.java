@@ -5,6 +5,7 @@ import com.google.common.base.Preconditions;
 import com.google.common.hash.Hashing;
 import java.io.File;
 import java.lang.reflect.Array;
+import java.lang.reflect.Proxy;
 import java.net.Inet4Address;
 import java.net.URI;
 import java.nio.charset.Charset;
@@ -26,11 +27,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the key of a cache into a text that is the same in every JVM, and differs from that of any unequal key. No text is empty.
+/// Turns the key of a cache into a text that is the same in every JVM. No text is empty.
 ///
 /// A serialized key would not do: it shows hash codes, the order of a set, and which parts are the same object.
 public final class ObjectKeys {
@@ -42,19 +44,34 @@ public final class ObjectKeys {
             TemporalAmount.class, ZoneId.class, Locale.class, Currency.class, URI.class, Path.class, File.class, Charset.class,
             Class.class, Inet4Address.class);
 
-    private ObjectKeys() {
+    /// Says what to add to the text of a part that is equal only to itself; `null` if nothing is checked.
+    private final @Nullable Function<Object, String> onUnique;
+
+    private ObjectKeys(@Nullable Function<Object, String> onUnique) {
+        this.onUnique = onUnique;
     }
 
-    /// Returns a text of up to 1,000 characters.
+    /// Returns a text of up to 1,000 characters, for a key whose state says what it is, as that of a row does.
     ///
     /// @throws IllegalArgumentException if a part of the key hides its state, or the key contains itself
     public static String textOf(@Nullable Object key) {
-        String text = textOf(key, 0);
+        return bounded(new ObjectKeys(null).textOf(key, 0));
+    }
+
+    /// Returns the same text, but also throws if that does not say what the key's [`equals`][KeyEquality] does.
+    static String checkedTextOf(Object key, Function<Object, String> onUnique) {
+        return bounded(new ObjectKeys(onUnique).textOf(key, 0));
+    }
+
+    private static String bounded(String text) {
         return text.length() <= PLAIN_CHARS_MAX ? text : "sha256:" + Hashing.sha256().hashUnencodedChars(text);
     }
 
-    private static String textOf(@Nullable Object part, int depth) {
+    private String textOf(@Nullable Object part, int depth) {
         Preconditions.checkArgument(depth <= DEPTH_MAX, "the key nests deeper than %s, or contains itself", DEPTH_MAX);
+        if (onUnique != null && (part instanceof List || part instanceof Set || part instanceof Map)) {
+            KeyEquality.checkCollection(part);
+        }
         return switch (part) {
             case null -> "null";
             case String text -> quoted(text);
@@ -72,9 +89,35 @@ public final class ObjectKeys {
             case Object[] array -> joined("(", array, depth, ")");
             case Object array when array.getClass().isArray() ->
                     joined("(", IntStream.range(0, Array.getLength(array)).mapToObj(i -> Array.get(array, i)).toArray(), depth, ")");
-            case Object value when isPrintable(value) -> value.getClass().getSimpleName() + quoted(value.toString());
-            default -> joined(part.getClass().getName() + "(", stateOf(part), depth, ")");
+            case Object value when isPrintable(value) -> printed(value);
+            default -> fieldsOf(onUnique == null ? part : HibernateObjects.entityOf(part), depth);
         };
+    }
+
+    private String printed(Object value) {
+        if (onUnique != null) {
+            KeyEquality.checkPrinted(value);
+        }
+        return value.getClass().getSimpleName() + quoted(value.toString());
+    }
+
+    private String fieldsOf(Object part, int depth) {
+        Class<?> type = part.getClass();
+        Preconditions.checkArgument(onUnique == null || !(Proxy.isProxyClass(type) || type.getName().contains("$$")), "it holds a proxy");
+        @Nullable Object[] values = stateOf(part);
+        String name = type.getName();
+        if (onUnique != null && KeyEquality.isByIdentity(part)) {
+            name += onUnique.apply(part);
+        } else if (onUnique != null) {
+            KeyEquality.checkFields(part, values);
+        }
+        // Such a field may take part in `equals`, but the hash code of an enum differs between JVMs.
+        for (int i = 0; i < values.length && values.length > 1 && !(part instanceof Record); i++) {
+            if (values[i] instanceof Integer && ClassFields.of(type).fields.get(i).getName().equals("hashCode")) {
+                values[i] = 0;
+            }
+        }
+        return joined(name + "(", values, depth, ")");
     }
 
     @SuppressWarnings("JavaUtilDate") // The dates of java.sql refuse toInstant.
@@ -86,7 +129,7 @@ public final class ObjectKeys {
         return value.getClass().getModule() == Object.class.getModule() && PRINTABLE.stream().anyMatch(type -> type.isInstance(value));
     }
 
-    private static String joined(String start, @Nullable Object[] parts, int depth, String end) {
+    private String joined(String start, @Nullable Object[] parts, int depth, String end) {
         StringJoiner text = new StringJoiner(",", start, end);
         for (Object part : parts) {
             text.add(textOf(part, depth + 1));
@@ -94,7 +137,7 @@ public final class ObjectKeys {
         return text.toString();
     }
 
-    private static String sorted(String start, Collection<?> parts, int depth) {
+    private String sorted(String start, Collection<?> parts, int depth) {
         return parts.stream().map(part -> textOf(part, depth + 1)).sorted().collect(Collectors.joining(",", start, "}"));
     }
 
@@ -126,24 +169,10 @@ public final class ObjectKeys {
             @Nullable Object[] fewer = values.clone();
             fewer[i] = Defaults.defaultValue(type.fields.get(i).getType());
             Object copy = Objects.equals(values[i], fewer[i]) ? null : type.create(fewer);
-            if (copy != null && isEqual(key, copy)) {
+            if (copy != null && KeyEquality.areEqual(key, copy)) {
                 values = type.valuesOf(copy);
             }
         }
-        // Such a field may take part in `equals`, but the hash code of an enum differs between JVMs.
-        for (int i = 0; i < values.length; i++) {
-            if (type.fields.get(i).getName().equals("hashCode") && values[i] instanceof Integer && values.length > 1) {
-                values[i] = 0;
-            }
-        }
         return values;
-    }
-
-    private static boolean isEqual(Object key, Object copy) {
-        try {
-            return key.equals(copy);
-        } catch (RuntimeException _) {
-            return false;
-        }
     }
 }

@@ -10,6 +10,9 @@ import java.io.ObjectStreamField;
 import java.io.OutputStream;
 import java.io.Serializable;
 import java.lang.reflect.Field;
+import java.nio.charset.Charset;
+import java.nio.file.FileSystems;
+import java.nio.file.Path;
 import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,6 +21,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -27,13 +33,25 @@ import org.jspecify.annotations.Nullable;
 
 /// Turns the values of an application into bytes and back. Thread-safe.
 ///
-/// It is Java serialization with [ClassDescriptions], and a listed record or bean need not be `Serializable`. A writer checks the classes
-/// too, so that it stores nothing that readers refuse.
+/// It is Java serialization with [ClassDescriptions], and a listed record or bean need not be `Serializable`. A writer reads its bytes
+/// back, so that it stores nothing that readers refuse.
 public final class ObjectValues {
+    static final String PARTS = Parts.class.getName();
+
     /// The JDK's values and collections. None of them runs code that the bytes choose.
     private static final String JDK = "java.lang.* java.util.* java.util.concurrent.* java.util.concurrent.atomic.* java.math.* java.time.*"
-            + " java.util.concurrent.locks.* java.time.chrono.* java.time.temporal.* java.sql.Date java.sql.Time java.sql.Timestamp"
-            + " java.net.URI java.io.Serializable ";
+            + " java.util.concurrent.locks.* java.time.chrono.* java.time.temporal.* java.time.zone.* java.sql.* java.text.*"
+            + " java.util.regex.Pattern sun.util.calendar.ZoneInfo sun.util.BuddhistCalendar java.net.URI java.net.URL java.net.InetAddress"
+            + " java.net.Inet4Address java.net.Inet6Address java.net.InetSocketAddress java.net.SocketAddress java.io.File"
+            + " java.io.Serializable java.io.IOException java.security.Principal java.security.cert.Certificate$CertificateRep"
+            + " javax.security.auth.x500.X500Principal ";
+    /// The JDK's values that are not `Serializable`, by the names of their [Parts]. Each has one text, or none if it is empty.
+    private static final Map<String, Function<Stream<String>, Object>> PRINTED = Map.of(
+            "OptionalInt", text -> text.mapToInt(Integer::parseInt).findAny(),
+            "OptionalLong", text -> text.mapToLong(Long::parseLong).findAny(),
+            "OptionalDouble", text -> text.mapToDouble(Double::parseDouble).findAny(),
+            "Charset", text -> Charset.forName(text.findAny().orElseThrow()),
+            "Path", text -> Path.of(text.findAny().orElseThrow()));
     private static final int DEPTH_MAX = 32;
     private static final String OPTIONAL = "Optional";
 
@@ -42,6 +60,7 @@ public final class ObjectValues {
     /// Holds only classes that have passed the check and were found.
     private final Map<String, Class<?>> loaded = new ConcurrentHashMap<>();
     private final ClassDescriptions descriptions = new ClassDescriptions(this::check);
+    private final StreamGraph.Classes classes;
 
     /// What a stream has in place of an object that is not `Serializable`.
     private static final class Parts implements Serializable {
@@ -61,7 +80,8 @@ public final class ObjectValues {
     /// @param libraries further classes, which must be `Serializable`
     public ObjectValues(String own, String libraries, ClassLoader loader) {
         this.own = new ListedClasses(own, loader);
-        serializable = new ListedClasses(JDK + Parts.class.getName() + " " + libraries, loader);
+        serializable = new ListedClasses(JDK + PARTS + " " + libraries, loader);
+        classes = new StreamGraph.Classes(this::load, name -> !serializable.has(name));
     }
 
     /// Returns the stored form.
@@ -74,7 +94,11 @@ public final class ObjectValues {
             requireNoCycle(plain, acyclic, 0);
             return partsOf(plain);
         });
-        return bytes.toByteArray();
+        byte[] stored = bytes.toByteArray();
+        if (!(value instanceof String)) {
+            decode(stored);
+        }
+        return stored;
     }
 
     /// A reader makes an object from its parts, so a reference back to it would lead to the [Parts].
@@ -93,18 +117,31 @@ public final class ObjectValues {
     }
 
     private Parts partsOf(Object plain) {
-        if (plain instanceof Optional<?> optional) {
-            return new Parts(OPTIONAL, optional.stream().toArray());
-        }
-        own.check(plain.getClass().getName());
-        ClassFields type = ClassFields.of(plain.getClass());
-        return new Parts(type.signature, type.valuesOf(plain));
+        return switch (plain) {
+            case Optional<?> optional -> new Parts(OPTIONAL, optional.stream().toArray());
+            case OptionalInt number -> printed("OptionalInt", number.stream().boxed());
+            case OptionalLong number -> printed("OptionalLong", number.stream().boxed());
+            case OptionalDouble number -> printed("OptionalDouble", number.stream().boxed());
+            case Charset charset -> printed("Charset", Stream.of(charset.name()));
+            case Path path when path.getFileSystem().equals(FileSystems.getDefault()) -> printed("Path", Stream.of(path));
+            default -> {
+                own.check(plain.getClass().getName());
+                ClassFields type = ClassFields.of(plain.getClass());
+                yield new Parts(type.signature, type.valuesOf(plain));
+            }
+        };
+    }
+
+    private static Parts printed(String name, Stream<?> value) {
+        return new Parts(name, value.map(String::valueOf).toArray());
     }
 
     private void write(@Nullable Object value, OutputStream to, Function<Object, @Nullable Object> onPlain) {
         try (Output out = new Output(to, onPlain)) {
             out.writeObject(value);
-        } catch (IOException | StackOverflowError e) {
+        } catch (IllegalArgumentException e) {
+            throw e;
+        } catch (IOException | RuntimeException | StackOverflowError e) {
             throw new IllegalArgumentException(e.toString(), e);
         }
     }
@@ -114,8 +151,7 @@ public final class ObjectValues {
     /// @throws IllegalArgumentException if the bytes are malformed, name a class that is not listed, or come from another form of a class
     public @Nullable Object decode(byte[] bytes) {
         try {
-            return CheckedInput.read(bytes, stored -> load(stored.getName()), part -> part instanceof Parts parts ? join(parts) : part,
-                    descriptions);
+            return CheckedInput.read(bytes, classes, (_, _) -> { }, part -> part instanceof Parts parts ? join(parts) : part, descriptions);
         } catch (RuntimeException | LinkageError e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -146,6 +182,10 @@ public final class ObjectValues {
     private Object join(Parts parts) {
         if (parts.signature.equals(OPTIONAL)) {
             return Optional.ofNullable(parts.values.length == 0 ? null : parts.values[0]);
+        }
+        Function<Stream<String>, Object> parser = PRINTED.get(parts.signature);
+        if (parser != null) {
+            return parser.apply(Stream.of(parts.values).map(String.class::cast));
         }
         String name = parts.signature.substring(0, parts.signature.indexOf(' '));
         own.check(name);
@@ -182,6 +222,9 @@ public final class ObjectValues {
 
         @Override
         protected @Nullable Object replaceObject(@Nullable Object part) {
+            if (part != null && HibernateObjects.isCollection(part)) {
+                return HibernateObjects.detached(part);
+            }
             if (part == null || part instanceof Serializable) {
                 return part;
             }

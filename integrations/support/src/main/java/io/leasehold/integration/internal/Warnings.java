@@ -1,6 +1,8 @@
 package io.leasehold.integration.internal;
 
 import java.lang.System.Logger.Level;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -13,11 +15,17 @@ public final class Warnings {
     private final String subject;
     private final LongSupplier clock;
     private final AtomicLong lastNanos;
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     public Warnings(String subject, LongSupplier clock) {
         this.subject = subject;
         this.clock = clock;
         lastNanos = new AtomicLong(clock.getAsLong() - PAUSE_NANOS);
+    }
+
+    /// Warns only once for each class.
+    public void warnOnce(Class<?> kind, String what, RuntimeException cause) {
+        LOG.log(warned.add(kind.getName()) ? Level.WARNING : Level.DEBUG, () -> subject + " " + what + ": " + cause.getMessage());
     }
 
     public void warn(String what, RuntimeException cause) {

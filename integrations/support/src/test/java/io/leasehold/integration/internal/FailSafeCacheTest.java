@@ -21,15 +21,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
 class FailSafeCacheTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final byte[] OLD = {1};
 
     private final AtomicLong clock = new AtomicLong();
+    @Parameter
+    private boolean isDivided;
     private MemoryNode node;
     private Relay relay;
     private Leasehold client;
@@ -58,7 +64,8 @@ class FailSafeCacheTest {
     }
 
     private FailSafeCache open() {
-        return new FailSafeCache("cache", () -> client.cache("cache", Codec.UTF_8, Codec.BYTES), Duration.ofMillis(300), clock::get);
+        return new FailSafeCache("cache", () -> client.cache("cache", Codec.UTF_8, Codec.BYTES), isDivided, Duration.ofMillis(300),
+                clock::get);
     }
 
     private static void awaitUp(FailSafeCache cache) {
@@ -76,14 +83,14 @@ class FailSafeCacheTest {
             awaitUp(cache);
             (isSilent ? (Runnable) relay::hold : (Runnable) relay::cut).run();
 
-            assertThat(cache.<byte[]>read(remote -> remote.get("changed"))).isNull();
+            assertThat(cache.<byte[]>read("changed", remote -> remote.get("changed"))).isNull();
             assertThat(evict(cache, "changed")).isFalse();
             assertThat(cache.trouble()).isPresent();
             relay.restore();
 
             Await.until(LONG, "the cache is available", () -> {
-                assertThat(cache.<byte[]>read(remote -> remote.get("changed"))).isNull();
-                return cache.<byte[]>read(remote -> remote.get("other")) != null;
+                assertThat(cache.<byte[]>read("changed", remote -> remote.get("changed"))).isNull();
+                return cache.<byte[]>read("other", remote -> remote.get("other")) != null;
             });
             assertThat(entries.get("changed")).isNull();
         }
@@ -108,7 +115,7 @@ class FailSafeCacheTest {
         try (FailSafeCache cache = open()) {
             awaitUp(cache);
             relay.cut();
-            assertThat(cache.<byte[]>read(remote -> remote.get("other"))).isNull();
+            assertThat(cache.<byte[]>read("other", remote -> remote.get("other"))).isNull();
             clock.addAndGet(LONG.toNanos());
             relay.restore();
 

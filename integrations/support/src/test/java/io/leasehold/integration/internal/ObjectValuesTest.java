@@ -3,29 +3,52 @@ package io.leasehold.integration.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
 import java.io.Serializable;
 import java.math.BigDecimal;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.Currency;
 import java.util.Date;
 import java.util.EnumSet;
+import java.util.GregorianCalendar;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TimeZone;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class ObjectValuesTest {
     private static final String OWN = "io.leasehold.integration.**";
@@ -129,5 +152,122 @@ class ObjectValuesTest {
         byte[] bytes = values.encode(new Reply<>(List.of("a", new Old("b"))));
         IntStream.range(0, bytes.length).forEach(length -> assertThatThrownBy(() -> values.decode(Arrays.copyOf(bytes, length)))
                 .isInstanceOf(IllegalArgumentException.class));
+    }
+
+    @Test
+    void theJdksValuesComeBack() throws IOException {
+        for (Object value : List.of(TimeZone.getTimeZone("Europe/Paris"), GregorianCalendar.from(Instant.EPOCH.atZone(ZoneId.of("Cuba"))),
+                InetAddress.getLoopbackAddress(), InetAddress.ofLiteral("::1"), InetSocketAddress.createUnresolved("shop", 1),
+                OptionalInt.of(1), OptionalLong.empty(), OptionalDouble.of(0.5), StandardCharsets.UTF_16, Path.of("a/b"), new File("a"),
+                Stream.of(1, null).toList(), BitSet.valueOf(new long[] {5}), Collections.synchronizedMap(new HashMap<>(Map.of(1, 2))),
+                Stream.iterate(new Step(null), Step::new).skip(120).findFirst().orElseThrow())) {
+            assertThat(values.decode(values.encode(value))).isEqualTo(value);
+        }
+    }
+
+    private record Step(Step before) implements Serializable {
+    }
+
+    /// Its `hashCode` leaves the others alone, however densely they refer to each other.
+    private static final class Member implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        final HashSet<Member> friends = new HashSet<>();
+    }
+
+    /// It leaves out the field that its description has.
+    private static final class SelfWritten implements Serializable {
+        private static final long serialVersionUID = 1;
+
+        long number = 7;
+
+        private void writeObject(ObjectOutputStream out) throws IOException {
+            out.writeByte((int) number);
+        }
+
+        private void readObject(ObjectInputStream in) throws IOException {
+            number = in.readByte();
+        }
+    }
+
+    @Test
+    void anApplicationsOwnGraphsAndFormsComeBack() {
+        List<Member> members = Stream.generate(Member::new).limit(60).toList();
+        members.forEach(member -> member.friends.addAll(members));
+
+        assertThat(((Member) values.decode(values.encode(members.getFirst()))).friends).hasSize(60);
+        assertThat((List<?>) values.decode(values.encode(List.of(new SelfWritten(), "after it")))).hasSize(2);
+    }
+
+    @Test
+    void whatCannotBeReadIsNotWritten() {
+        assertThatThrownBy(() -> values.encode(Stream.iterate(new Step(null), Step::new).skip(600).findFirst().orElseThrow()))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    /// Writes as another program would, which checks nothing.
+    private static byte[] unchecked(Object value) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new ObjectOutputStream(bytes) {
+            @Override
+            protected void writeClassDescriptor(ObjectStreamClass description) throws IOException {
+                ClassDescriptions.write(description, this);
+            }
+        }) {
+            out.writeObject(value);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static Object inSet(Consumer<List<Object>> fill) {
+        List<Object> list = new ArrayList<>();
+        Set<Object> set = new HashSet<>(List.of(list));
+        fill.accept(list);
+        return set;
+    }
+
+    /// Each list holds the one around it twice, and is not complete when the innermost is hashed.
+    @SuppressWarnings("JdkObsolete") // It has its first elements while it reads the others.
+    private static Object sharingAncestors() {
+        List<Object> outermost = new LinkedList<>();
+        List<Object> outer = outermost;
+        for (int level = 0; level < 60; level++) {
+            List<Object> inner = new LinkedList<>(List.of(outer, outer));
+            outer.add(inner);
+            outer = inner;
+        }
+        List<Object> innermost = outer;
+        innermost.add(inSet(list -> list.add(innermost)));
+        return outermost;
+    }
+
+    @Test
+    @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @SuppressWarnings("ModifyingCollectionWithItself") // That is the case.
+    void readingHasABoundOnItsWork() throws IOException {
+        Object doubling = inSet(list -> list.add(Stream.<Object>iterate("", inner -> List.of(inner, inner)).skip(60).findFirst().get()));
+        for (Object value : List.of(doubling, sharingAncestors(), inSet(list -> list.add(list)))) {
+            byte[] bytes = unchecked(value);
+            assertThatThrownBy(() -> values.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> values.decode(Arrays.copyOf(bytes, bytes.length - 1))).isInstanceOf(IllegalArgumentException.class);
+        }
+        ByteArrayOutputStream plain = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new ObjectOutputStream(plain)) {
+            out.writeObject(doubling);
+        }
+        ListedClasses jdk = new ListedClasses("java.**", getClass().getClassLoader());
+        assertThatThrownBy(() -> CheckedInput.read(plain.toByteArray(), jdk::loadTrusted, (_, _) -> { })).hasMessageContaining("too long");
+    }
+
+    /// The JDK's own URLs are equal if the name service gives their hosts one address.
+    @Test
+    void noUrlAsksTheNameService() throws IOException {
+        List<URL> urls = List.of(URI.create("http://localhost/a?b#c").toURL(), URI.create("http://127.0.0.1/a?b#c").toURL());
+
+        List<?> copies = (List<?>) values.decode(values.encode(urls));
+
+        assertThat(copies).hasToString(urls.toString());
+        assertThat(new HashSet<>(copies)).hasSize(2);
+        assertThat(values.decode(values.encode(copies))).isEqualTo(copies);
     }
 }
