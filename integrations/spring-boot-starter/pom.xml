@@ -16,6 +16,9 @@
 
   <properties>
     <spring-boot.version>4.2.0</spring-boot.version>
+    <!-- The oldest that it supports, with that one's Spring Framework. -->
+    <spring-boot3.version>3.5.16</spring-boot3.version>
+    <spring6.version>6.2.19</spring6.version>
     <!-- That of Spring Boot. -->
     <micrometer.version>1.18.0</micrometer.version>
     <maven.compiler.parameters>true</maven.compiler.parameters>
@@ -33,11 +36,13 @@
       <artifactId>spring-boot-autoconfigure</artifactId>
       <version>${spring-boot.version}</version>
     </dependency>
-    <!-- The conventions for a cache manager. -->
+    <!-- The health indicator, for an application of Spring Boot 3. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-cache</artifactId>
-      <version>${spring-boot.version}</version>
+      <artifactId>spring-boot-actuator</artifactId>
+      <version>${spring-boot3.version}</version>
+      <optional>true</optional>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <!-- The health indicator, for an application with the actuator. -->
     <dependency>
@@ -66,7 +71,21 @@
       <version>${spring-boot.version}</version>
       <optional>true</optional>
     </dependency>
-    <!-- Hands the client to leasehold-hibernate, for an application that adds that. -->
+    <!-- Listeners of sessions, for a servlet application. -->
+    <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <version>6.1.0</version>
+      <optional>true</optional>
+    </dependency>
+    <!-- Sessions, for an application of WebFlux. -->
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+      <version>3.8.7</version>
+      <optional>true</optional>
+    </dependency>
+    <!-- Hands the client to leasehold-hibernate, for an application that adds that. It also brings Spring's transactions. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-hibernate</artifactId>
@@ -95,6 +114,27 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
       <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Spring Boot's own cache managers. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-cache</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Sessions of WebFlux. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-webflux</artifactId>
+      <version>7.1.0</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- Users and tokens as values. -->
+    <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-core</artifactId>
+      <version>7.2.0</version>
       <scope>test</scope>
     </dependency>
     <!-- Starts contexts. -->
@@ -189,6 +229,59 @@
                   <version>${spring-boot.version}</version>
                 </path>
               </annotationProcessorPaths>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- OlderBootTest runs an application on these. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>older-boot</id>
+            <phase>process-test-resources</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/older-boot</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.springframework.boot</groupId><artifactId>spring-boot</artifactId><version>${spring-boot3.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot3.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot3.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-core</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-jcl</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-beans</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-context</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-aop</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-expression</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId><artifactId>spring-web</artifactId><version>${spring6.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><version>3.5.7</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.tomcat.embed</groupId><artifactId>tomcat-embed-core</artifactId><version>10.1.55</version>
+                </artifactItem>
+              </artifactItems>
             </configuration>
           </execution>
         </executions>

@@ -1,8 +1,16 @@
 package io.leasehold.spring;
 
+import io.leasehold.integration.internal.CacheKeys.Key;
+import io.leasehold.structures.RemoteCache.Reservation;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheResolver;
@@ -11,43 +19,93 @@ import org.springframework.cache.interceptor.CacheableOperation;
 /// A cache as one call of a `@Cacheable` method sees it.
 ///
 /// Spring reads, runs the method and then calls `put`, which would store a result that is older than an eviction in between. So a miss
-/// leaves a ticket in the entry, and the result may only replace that ticket. Any other change of the entry removes it.
+/// reserves the key, and any change of that key ends the reservation.
 final class CacheableCall implements Cache {
+    /// Those of the innermost call that [#ending] has seen begin.
+    private static final ScopedValue<List<CacheableCall>> OPEN = ScopedValue.newInstance();
+
     private final SpringCache cache;
     /// The result of a future comes on another thread.
-    private volatile byte @Nullable [] ticket;
+    private final AtomicReference<@Nullable Miss> miss = new AtomicReference<>();
+    private volatile boolean isAsynchronous;
+
+    private record Miss(Key key, Reservation<byte[]> reservation) {
+    }
 
     private CacheableCall(SpringCache cache) {
         this.cache = cache;
+        if (OPEN.isBound()) {
+            OPEN.get().add(this);
+        }
     }
 
     /// Spring asks its resolver in each call, and only there says which annotation a `put` will stand for.
     static CacheResolver around(CacheResolver resolver) {
-        return call -> call.getOperation() instanceof CacheableOperation
-                ? resolver.resolveCaches(call).stream().map(cache -> cache instanceof SpringCache own ? new CacheableCall(own) : cache)
-                        .toList()
-                : resolver.resolveCaches(call);
+        return call -> {
+            Collection<? extends Cache> caches = resolver.resolveCaches(call);
+            if (!(call.getOperation() instanceof CacheableOperation)) {
+                return caches;
+            }
+            List<Cache> wrapped = new ArrayList<>(caches);
+            wrapped.replaceAll(cache -> cache instanceof SpringCache own ? new CacheableCall(own) : cache);
+            return wrapped;
+        };
+    }
+
+    /// Ends the reservations of a call that has thrown, or whose result Spring does not store. A cache is not told of that. Those of
+    /// reactive methods and of woven aspects end when they are collected.
+    static MethodInterceptor ending(MethodInterceptor aspect) {
+        return invocation -> {
+            List<CacheableCall> calls = new ArrayList<>(1);
+            Object result = null;
+            try {
+                result = ScopedValue.where(OPEN, calls).<@Nullable Object, Throwable>call(() -> aspect.invoke(invocation));
+                return result;
+            } finally {
+                for (CacheableCall call : calls) {
+                    call.endWith(result);
+                }
+            }
+        };
+    }
+
+    private void endWith(@Nullable Object result) {
+        if (!isAsynchronous) {
+            end();
+        } else if (result instanceof CompletableFuture<?> future) {
+            Future<?> _ = future.whenCompleteAsync((_, _) -> end(), cache.background);
+        }
+    }
+
+    private void end() {
+        Miss open = miss.getAndSet(null);
+        if (open != null) {
+            open.reservation.close();
+        }
     }
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        ValueWrapper found = cache.get(key);
-        if (found == null) {
-            ticket = cache.takeTicket(key);
+        Key stored = cache.keyOf(key);
+        ValueWrapper found = cache.lookUp(stored);
+        Reservation<byte[]> reservation = found == null && stored != null ? cache.reserve(stored) : null;
+        if (stored != null && reservation != null) {
+            miss.set(new Miss(stored, reservation));
         }
         return found;
     }
 
     @Override
     public CompletableFuture<?> retrieve(Object key) {
+        isAsynchronous = true;
         return CompletableFuture.<@Nullable ValueWrapper>supplyAsync(() -> get(key), cache.background);
     }
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        byte[] taken = ticket;
-        if (taken != null) {
-            cache.fill(key, taken, value);
+        Miss open = miss.getAndSet(null);
+        if (open != null) {
+            cache.fill(open.key, open.reservation, value);
         }
     }
 

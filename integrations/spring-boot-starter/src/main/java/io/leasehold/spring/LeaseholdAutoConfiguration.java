@@ -1,16 +1,18 @@
 package io.leasehold.spring;
 
+import com.google.common.base.Preconditions;
+import io.leasehold.integration.internal.CacheKeys;
 import io.leasehold.integration.internal.FailSafeCaches;
 import io.leasehold.integration.internal.ObjectValues;
-import io.leasehold.integration.internal.Warnings;
 import io.leasehold.structures.Leasehold;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.security.SecureRandom;
-import java.time.InstantSource;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -19,42 +21,37 @@ import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
-import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.hibernate.autoconfigure.HibernatePropertiesCustomizer;
-import org.springframework.boot.session.autoconfigure.SessionTimeout;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.BeanFactoryCacheOperationSourceAdvisor;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.session.MapSession;
-import org.springframework.session.SessionIdGenerator;
-import org.springframework.session.SessionRepository;
-import org.springframework.session.UuidSessionIdGenerator;
-import org.springframework.session.config.annotation.web.http.SpringHttpSessionConfiguration;
+import org.springframework.core.serializer.support.SerializationDelegate;
+import org.springframework.util.ClassUtils;
 
 /// Provides a [Leasehold] client, and on it what the application's other dependencies call for. See `docs/SPRING.md`.
-@AutoConfiguration(before = CacheAutoConfiguration.class,
-        beforeName = "org.springframework.boot.session.autoconfigure.SessionAutoConfiguration")
+@AutoConfiguration(beforeName = {"org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration",
+    "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration", SessionsConfiguration.OF_BOOT_3, SessionsConfiguration.OF_BOOT_4,
+    "org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration"})
+@Import(SessionsConfiguration.class)
 @EnableConfigurationProperties({LeaseholdProperties.class, CacheSettings.class, SessionSettings.class})
 public final class LeaseholdAutoConfiguration {
-    /// What Spring's own objects in a cache or a session consist of.
-    private static final String PAGES = " org.springframework.data.domain.*";
-    private static final String WEB = "org.springframework.security.** org.springframework.util.* org.springframework.validation.*"
-            + " org.springframework.context.support.DefaultMessageSourceResolvable org.springframework.web.servlet.FlashMap"
-            + " org.springframework.web.context.request.DestructionCallbackBindingListener java.net.URL java.sql.*"
-            + " org.springframework.dao.* org.springframework.core.NestedRuntimeException";
-    private static final Executor BACKGROUND = task -> Thread.ofVirtual().name("leasehold-spring").start(task);
+    static final Executor BACKGROUND = task -> Thread.ofVirtual().name("leasehold-spring").start(task);
+
+    private static final String TRANSACTIONS = "org.springframework.transaction.TransactionManager";
 
     LeaseholdAutoConfiguration() {
     }
@@ -69,15 +66,17 @@ public final class LeaseholdAutoConfiguration {
     FailSafeCaches leaseholdCaches(Leasehold client, LeaseholdProperties properties, CacheSettings settings, BeanFactory beans) {
         Stream<String> packages = AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans).stream() : Stream.empty();
         String classes = Stream.concat(packages.filter(name -> !name.isEmpty()).map(name -> name + ".**"), properties.classes().stream())
-                .collect(Collectors.joining(" ", "", PAGES));
+                .collect(Collectors.joining(" ", "", " " + FrameworkClasses.PAGES));
         FailSafeCaches caches = new FailSafeCaches(client, settings.prefix(), classes, settings.timeout(), settings::configure,
                 System::nanoTime);
         settings.caches().keySet().forEach(caches::check);
         return caches;
     }
 
-    private static ObjectValues valuesOf(FailSafeCaches caches, String libraries, ApplicationContext context) {
-        return new ObjectValues(caches.classes, libraries, Objects.requireNonNull(context.getClassLoader()));
+    /// @param serializer the name of the application's own, if it has one
+    static StoredValues valuesOf(FailSafeCaches caches, String serializer, ApplicationContext context) {
+        return new StoredValues(new ObjectValues(caches.classes, FrameworkClasses.ALL, Objects.requireNonNull(context.getClassLoader())),
+                context.containsBean(serializer) ? context.getBean(serializer, SerializationDelegate.class) : null);
     }
 
     @Bean
@@ -85,9 +84,12 @@ public final class LeaseholdAutoConfiguration {
     @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
     @ConditionalOnBooleanProperty(name = "leasehold.cache.enabled", matchIfMissing = true)
     @ConditionalOnProperty(name = "spring.cache.type", havingValue = "leasehold", matchIfMissing = true)
-    SpringCaches cacheManager(FailSafeCaches stores, ApplicationContext context) {
-        SpringCaches caches = new SpringCaches(stores, valuesOf(stores, "org.springframework.util.*", context), BACKGROUND,
-                new SecureRandom()::nextLong);
+    SpringCaches cacheManager(FailSafeCaches stores, CacheSettings settings, ApplicationContext context) {
+        Preconditions.checkState(!settings.transactionAware() || ClassUtils.isPresent(TRANSACTIONS, context.getClassLoader()),
+                "leasehold.cache.transaction-aware needs spring-tx");
+        SpringCaches caches = new SpringCaches(stores, new CacheKeys(new SecureRandom()::nextLong),
+                valuesOf(stores, "leaseholdCacheSerializer", context),
+                settings.transactionAware() ? new TransactionCommits() : Commits.AT_ONCE, BACKGROUND);
         Binder.get(context.getEnvironment()).bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .ifBound(names -> names.forEach(caches::getCache));
         return caches;
@@ -95,12 +97,24 @@ public final class LeaseholdAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(SpringCaches.class)
-    SmartInitializingSingleton leaseholdCacheableCalls(ObjectProvider<CacheAspectSupport> aspects) {
-        return () -> aspects.forEach(aspect -> {
-            // The aspect chooses its resolver in this step, which may not have run yet.
-            aspect.afterSingletonsInstantiated();
-            aspect.setCacheResolver(CacheableCall.around(Objects.requireNonNull(aspect.getCacheResolver())));
-        });
+    SmartInitializingSingleton leaseholdCacheableCalls(ObjectProvider<CacheAspectSupport> aspects,
+            ObjectProvider<BeanFactoryCacheOperationSourceAdvisor> advisors) {
+        return () -> {
+            aspects.forEach(aspect -> {
+                // The aspect chooses its resolver in this step, which may not have run yet.
+                aspect.afterSingletonsInstantiated();
+                aspect.setCacheResolver(CacheableCall.around(Objects.requireNonNull(aspect.getCacheResolver())));
+            });
+            advisors.forEach(advisor -> {
+                if (advisor.getAdvice() instanceof MethodInterceptor aspect) {
+                    advisor.setAdvice(CacheableCall.ending(aspect));
+                }
+            });
+        };
+    }
+
+    private static NodeHealth healthOf(Leasehold client, FailSafeCaches caches, CacheSettings settings) {
+        return new NodeHealth(client, caches, settings.timeout().multipliedBy(3), BACKGROUND);
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -110,7 +124,29 @@ public final class LeaseholdAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "leaseholdHealthIndicator")
         HealthIndicator leaseholdHealthIndicator(Leasehold client, FailSafeCaches caches, CacheSettings settings) {
-            return new NodeHealth(client, caches, settings.timeout().multipliedBy(3), BACKGROUND);
+            NodeHealth health = healthOf(client, caches, settings);
+            return () -> {
+                Map<String, String> troubles = health.troubles();
+                return (troubles.isEmpty() ? Health.up() : Health.down()).withDetails(troubles).build();
+            };
+        }
+    }
+
+    /// Spring Boot 3 has these types in another package.
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator")
+    @ConditionalOnExpression("${management.health.leasehold.enabled:${management.health.defaults.enabled:true}}")
+    static final class Boot3HealthConfiguration {
+        @Bean
+        @ConditionalOnMissingBean(name = "leaseholdHealthIndicator")
+        org.springframework.boot.actuate.health.HealthIndicator leaseholdHealthIndicator(Leasehold client, FailSafeCaches caches,
+                CacheSettings settings) {
+            NodeHealth health = healthOf(client, caches, settings);
+            return () -> {
+                Map<String, String> troubles = health.troubles();
+                return org.springframework.boot.actuate.health.Health.status(troubles.isEmpty() ? "UP" : "DOWN").withDetails(troubles)
+                        .build();
+            };
         }
     }
 
@@ -130,22 +166,6 @@ public final class LeaseholdAutoConfiguration {
         @Bean
         HibernatePropertiesCustomizer leaseholdHibernateProperties(FailSafeCaches caches) {
             return properties -> properties.put(FailSafeCaches.HIBERNATE_SETTING, caches);
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({SessionRepository.class, SessionTimeout.class})
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    @ConditionalOnMissingBean(SessionRepository.class)
-    @ConditionalOnBooleanProperty(name = "leasehold.session.enabled", matchIfMissing = true)
-    @Import(SpringHttpSessionConfiguration.class)
-    static final class SessionConfiguration {
-        @Bean
-        SharedSessions sessionRepository(Leasehold client, SessionSettings settings, FailSafeCaches caches, SessionTimeout timeout,
-                ObjectProvider<SessionIdGenerator> ids, ApplicationContext context) {
-            return new SharedSessions(client, settings, new SharedSessions.Parts(valuesOf(caches, WEB, context),
-                    new Warnings("a session", caches.clock), ids.getIfUnique(UuidSessionIdGenerator::getInstance),
-                    Objects.requireNonNullElse(timeout.getTimeout(), MapSession.DEFAULT_MAX_INACTIVE_INTERVAL), InstantSource.system()));
         }
     }
 }

@@ -16,11 +16,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.springframework.boot.health.contributor.Health;
-import org.springframework.boot.health.contributor.HealthIndicator;
 
 /// Asks the nodes, and reports each cache that the application does without. Thread-safe.
-final class NodeHealth implements HealthIndicator {
+final class NodeHealth {
     private final Leasehold client;
     private final FailSafeCaches caches;
     private final Duration timeout;
@@ -52,8 +50,8 @@ final class NodeHealth implements HealthIndicator {
         }
     }
 
-    @Override
-    public Health health() {
+    /// Says what is wrong with what. It is empty if all is well.
+    Map<String, String> troubles() {
         Map<String, String> troubles = new TreeMap<>();
         try {
             Object _ = probe().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -63,7 +61,7 @@ final class NodeHealth implements HealthIndicator {
             troubles.put("nodes", "no response within " + timeout.toMillis() + " ms");
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-            return Health.unknown().build();
+            return Map.of("nodes", "the check was interrupted");
         }
         for (FailSafeCache cache : caches.all()) {
             if (troubles.isEmpty()) {
@@ -71,6 +69,6 @@ final class NodeHealth implements HealthIndicator {
             }
             cache.trouble().ifPresent(trouble -> troubles.put("cache " + cache.name, trouble));
         }
-        return (troubles.isEmpty() ? Health.up() : Health.down()).withDetails(troubles).build();
+        return troubles;
     }
 }

@@ -1,19 +1,40 @@
 package io.leasehold.spring;
 
-import com.google.common.collect.Maps;
+import com.google.common.hash.Hashing;
+import com.google.common.math.LongMath;
 import io.leasehold.structures.RemoteHashMap;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Lists the sessions of each principal, with their timeouts. A list may have sessions that are gone, and outlives all others. Thread-safe.
+///
+/// A principal's first sessions are in one list under its name. Further ones go into a tree of lists, by the digits of a hash of their ids,
+/// so that no write grows with their number.
 final class PrincipalIndex {
+    private static final int LIST_IDS_MAX = 64;
+    /// Stands in a list of the tree for all sessions below it.
+    private static final String BELOW = "";
+    /// The keys of the tree begin with it. A principal that does so too has no list under its name.
+    private static final String TREE_MARK = "\0";
+    private static final int DIGITS = 8;
+    private static final int RADIX = 16;
+    /// A full list is checked for sessions that are gone by one of so many that pass it.
+    private static final int PASSES_PER_CHECK = 32;
+
     private final Supplier<RemoteHashMap<String, Map<String, Long>>> lists;
     private final Function<Set<String>, Map<String, String>> principals;
+
+    private record Entry(String principal, String id, long intervalMillis) {
+    }
 
     /// @param principals returns those of the sessions that exist
     PrincipalIndex(Supplier<RemoteHashMap<String, Map<String, Long>>> lists, Function<Set<String>, Map<String, String>> principals) {
@@ -21,28 +42,59 @@ final class PrincipalIndex {
         this.principals = principals;
     }
 
+    private static String keyOf(String principal, String digits) {
+        return TREE_MARK + digits + ":" + principal;
+    }
+
     Set<String> idsOf(String principal) {
-        return lists.get().getOrDefault(principal, Map.of()).keySet();
+        Set<String> ids = new HashSet<>();
+        if (!principal.startsWith(TREE_MARK)) {
+            ids.addAll(lists.get().getOrDefault(principal, Map.of()).keySet());
+        }
+        for (List<String> level = List.of(""); !level.isEmpty();) {
+            Map<String, Map<String, Long>> found = lists.get().getAll(level.stream().map(digits -> keyOf(principal, digits)).toList());
+            found.values().forEach(list -> ids.addAll(list.keySet()));
+            level = level.stream().filter(digits -> found.getOrDefault(keyOf(principal, digits), Map.of()).containsKey(BELOW))
+                    .flatMap(digits -> IntStream.range(0, RADIX).mapToObj(digit -> digits + Character.forDigit(digit, RADIX))).toList();
+        }
+        ids.remove(BELOW);
+        return ids;
     }
 
-    /// Follows each save of the session. Before that, another caller could drop the session as one that is gone.
+    /// Lists a session for twice its timeout. It follows the save, since before that another caller could drop the session as gone.
     void renew(String principal, String id, long intervalMillis) {
-        while (!SharedSessions.despiteDoubts(() -> tryRenew(principal, id, intervalMillis))) {
-            Thread.onSpinWait();
+        String digits = Hashing.murmur3_32_fixed().hashUnencodedChars(id).toString();
+        Entry entry = new Entry(principal, id, intervalMillis);
+        boolean isListed = !principal.startsWith(TREE_MARK) && renewIn(principal, entry, LIST_IDS_MAX);
+        for (int depth = 0; !isListed; depth++) {
+            isListed = renewIn(keyOf(principal, digits.substring(0, depth)), entry, depth == DIGITS ? Integer.MAX_VALUE : LIST_IDS_MAX);
         }
     }
 
-    private boolean tryRenew(String principal, String id, long intervalMillis) {
-        Map<String, Long> current = lists.get().get(principal);
+    /// Returns false if the list is full.
+    private boolean renewIn(String key, Entry entry, int idsMax) {
+        return Retries.despiteDoubts(() -> Retries.untilWon("the list of a principal's sessions", () -> tryRenew(key, entry, idsMax)));
+    }
+
+    private @Nullable Boolean tryRenew(String key, Entry entry, int idsMax) {
+        Map<String, Long> current = lists.get().get(key);
         Map<String, Long> next = new TreeMap<>(current == null ? Map.of() : current);
-        // Only when the list has doubled, so that a principal with many sessions does not read them all at each login.
-        if (!next.containsKey(id) && Integer.bitCount(next.size()) == 1) {
-            next.keySet().retainAll(Maps.filterValues(principals.apply(next.keySet()), principal::equals).keySet());
+        if (!next.containsKey(entry.id) && (next.size() < idsMax ? Integer.bitCount(next.size()) == 1
+                : entry.id.hashCode() % PASSES_PER_CHECK == 0)) {
+            Map<String, String> live = principals.apply(next.keySet());
+            next.keySet().removeIf(id -> !id.equals(BELOW) && !entry.principal.equals(live.get(id)));
         }
-        next.put(id, intervalMillis);
-        // The clocks of two partitions may differ a little.
-        Duration life = SharedSessions.lifeOf(Collections.min(next.values()) <= 0 ? 0 : 2 * Collections.max(next.values()));
-        return current == null ? lists.get().putIfAbsent(principal, next, life) == null
-                : lists.get().replace(principal, current, next, life);
+        boolean fits = next.containsKey(entry.id) || next.size() < idsMax;
+        if (fits) {
+            next.put(entry.id, entry.intervalMillis);
+        } else if (key.startsWith(TREE_MARK)) {
+            next.merge(BELOW, entry.intervalMillis, (a, b) -> Math.min(a, b) <= 0 ? 0 : Math.max(a, b));
+        } else {
+            return false;
+        }
+        Duration life = SharedSessions.lifeOf(Collections.min(next.values()) <= 0 ? 0
+                : LongMath.saturatedMultiply(2, Collections.max(next.values())));
+        return (current == null ? lists.get().putIfAbsent(key, next, life) == null : lists.get().replace(key, current, next, life))
+                ? fits : null;
     }
 }

@@ -1,6 +1,8 @@
 package io.leasehold.spring;
 
+import io.leasehold.structures.MapBuilder;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -8,11 +10,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The properties of the HTTP sessions.
  *
  * @param enabled Whether Leasehold keeps the sessions of an application with Spring Session.
- * @param name Name of the map with the sessions. Another one, with /principals appended, finds those of a user.
+ * @param name Name of the map with the sessions. Two others have /principals and /events appended.
  * @param replicas Copies on the members of a durable cluster. With 0 a restart of the node ends all sessions.
  * @param timeout How long an operation may take, including a change of the leader.
+ * @param events Whether to publish the beginning and the end of each session. By default it does so if the application has a listener.
  */
 @ConfigurationProperties(value = "leasehold.session", ignoreUnknownFields = false)
 record SessionSettings(@DefaultValue("true") boolean enabled, @DefaultValue("sessions") String name, @DefaultValue("0") int replicas,
-        @DefaultValue("10s") Duration timeout) {
+        @DefaultValue("10s") Duration timeout, @Nullable Boolean events) {
+    <V> MapBuilder<String, V> configure(MapBuilder<String, V> map) {
+        return (replicas == 0 ? map.recreateIfLost() : map.replicas(replicas)).timeout(timeout);
+    }
 }

@@ -1,7 +1,5 @@
 package io.leasehold.spring;
 
-import io.leasehold.integration.internal.ObjectValues;
-import io.leasehold.integration.internal.Warnings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -12,19 +10,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.PrincipalNameIndexResolver;
 import org.springframework.session.Session;
-import org.springframework.session.SessionIdGenerator;
 
 /// An HTTP session as one request sees it. It notes what the request changes, so that a save leaves the rest alone.
 final class SharedSession implements Session {
-    private final ObjectValues values;
-    private final Warnings warnings;
-    private final SessionIdGenerator ids;
+    /// Spring keeps there what would run a bean's `@PreDestroy`. Stored bytes could have that call any method, so it is not stored.
+    private static final String CALLBACK_PREFIX = "org.springframework.web.context.request.ServletRequestAttributes.DESTRUCTION_CALLBACK.";
+
+    private final SharedSessions.Parts parts;
     /// Those that have been decoded or set. An empty one is absent.
     private final Map<String, Optional<Object>> attributes = new HashMap<>();
     private final Set<String> changed = new HashSet<>();
@@ -32,6 +31,9 @@ final class SharedSession implements Session {
     private String id;
     private @Nullable String storedId;
     private Instant accessed;
+    /// The same time, unless this process's clock contradicts the node, which still has the session.
+    private Instant idleSince;
+    private boolean isTouched;
     private @Nullable Duration interval;
 
     /// The stored form, whose codec has its components in its name.
@@ -42,14 +44,19 @@ final class SharedSession implements Session {
     }
 
     /// @param isNew whether the store has yet to get it
-    SharedSession(String id, Stored stored, boolean isNew, ObjectValues values, Warnings warnings, SessionIdGenerator ids) {
+    SharedSession(String id, Stored stored, boolean isNew, SharedSessions.Parts parts) {
         this.id = id;
         this.stored = stored;
-        this.values = values;
-        this.warnings = warnings;
-        this.ids = ids;
+        this.parts = parts;
         storedId = isNew ? null : id;
         accessed = Instant.ofEpochMilli(stored.accessedMillis);
+        idleSince = believed(stored, parts.clock().instant());
+    }
+
+    private static Instant believed(Stored live, Instant now) {
+        long idleMillis = now.toEpochMilli() - live.accessedMillis;
+        return idleMillis < 0 || (live.intervalMillis > 0 && idleMillis >= live.intervalMillis) ? now
+                : Instant.ofEpochMilli(live.accessedMillis);
     }
 
     /// The id under which the store has it, if it does.
@@ -64,7 +71,7 @@ final class SharedSession implements Session {
         Map<String, Optional<byte[]>> encoded = new HashMap<>();
         for (String name : changed) {
             try {
-                encoded.put(name, Optional.ofNullable(getAttribute(name)).map(values::encode));
+                encoded.put(name, Optional.ofNullable(getAttribute(name)).map(parts.values()::encode));
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException("the session cannot store its attribute '" + name + "': " + e.getMessage(), e);
             }
@@ -73,21 +80,51 @@ final class SharedSession implements Session {
                 : Objects.requireNonNullElse(new PrincipalNameIndexResolver<>().resolveIndexValueFor(this), "");
         Stored own = stored;
         long accessedMillis = accessed.toEpochMilli();
+        boolean touches = isTouched;
         Duration ownInterval = interval;
         return current -> {
             Stored base = current == null ? own : current;
             Map<String, byte[]> all = new TreeMap<>(base.attributes);
             encoded.forEach((name, bytes) -> bytes.ifPresentOrElse(value -> all.put(name, value), () -> all.remove(name)));
-            return new Stored(base.createdMillis, Math.max(base.accessedMillis, accessedMillis),
-                    ownInterval == null ? base.intervalMillis : ownInterval.toMillis(),
+            // A request may set the time back, but not over that of another request.
+            long lastMillis = !touches ? base.accessedMillis : base.accessedMillis == own.accessedMillis ? accessedMillis
+                    : Math.max(base.accessedMillis, accessedMillis);
+            return new Stored(base.createdMillis, lastMillis, ownInterval == null ? base.intervalMillis : millisOf(ownInterval),
                     principal == null ? base.principal : principal, all);
         };
     }
 
+    /// A stored zero stands for ever, so the shortest timeout is a millisecond.
+    private static long millisOf(Duration interval) {
+        long millis = TimeUnit.MILLISECONDS.convert(interval);
+        return interval.isNegative() ? Math.min(-1, millis) : Math.max(1, millis);
+    }
+
+    /// How long the session has left with these changes: zero for ever, and `null` if it has expired.
+    synchronized @Nullable Duration lifeWith(Stored next) {
+        long idleMillis = next.accessedMillis == accessed.toEpochMilli() ? idleMillis() : 0;
+        return Duration.ZERO.equals(interval) || (next.intervalMillis > 0 && idleMillis >= next.intervalMillis) ? null
+                : SharedSessions.lifeOf(next.intervalMillis - idleMillis);
+    }
+
+    private long idleMillis() {
+        return Math.max(0, parts.clock().millis() - idleSince.toEpochMilli());
+    }
+
+    /// Whether a save does more than to prolong the session.
+    synchronized boolean isChanged() {
+        return !changed.isEmpty() || interval != null || accessed.toEpochMilli() < stored.accessedMillis;
+    }
+
     synchronized void noteSaved(String savedId, Stored saved) {
+        if (saved.accessedMillis != accessed.toEpochMilli()) {
+            accessed = Instant.ofEpochMilli(saved.accessedMillis);
+            idleSince = believed(saved, parts.clock().instant());
+        }
         storedId = savedId;
         stored = saved;
         interval = null;
+        isTouched = false;
         changed.clear();
     }
 
@@ -102,7 +139,7 @@ final class SharedSession implements Session {
 
     @Override
     public synchronized String changeSessionId() {
-        id = ids.generate();
+        id = parts.ids().generate();
         return id;
     }
 
@@ -115,9 +152,9 @@ final class SharedSession implements Session {
     /// The bytes stay in the store, for the release that can read them.
     private Optional<Object> decode(String name) {
         try {
-            return Optional.ofNullable(stored.attributes.get(name)).map(values::decode);
+            return Optional.ofNullable(stored.attributes.get(name)).map(parts.values()::decode);
         } catch (IllegalArgumentException e) {
-            warnings.warn("takes its attribute '" + name + "' for absent", e);
+            parts.warnings().warn("takes its attribute '" + name + "' for absent", e);
             return Optional.empty();
         }
     }
@@ -131,7 +168,9 @@ final class SharedSession implements Session {
     @Override
     public synchronized void setAttribute(String name, @Nullable Object value) {
         attributes.put(name, Optional.ofNullable(value));
-        changed.add(name);
+        if (!name.startsWith(CALLBACK_PREFIX)) {
+            changed.add(name);
+        }
     }
 
     @Override
@@ -147,6 +186,8 @@ final class SharedSession implements Session {
     @Override
     public synchronized void setLastAccessedTime(Instant time) {
         accessed = time;
+        idleSince = time;
+        isTouched = true;
     }
 
     @Override
@@ -164,9 +205,9 @@ final class SharedSession implements Session {
         return interval != null ? interval : Duration.ofMillis(stored.intervalMillis);
     }
 
-    /// The nodes expire a session, so an application's wrong clock ends none.
     @Override
-    public boolean isExpired() {
-        return false;
+    public synchronized boolean isExpired() {
+        long intervalMillis = interval == null ? stored.intervalMillis : millisOf(interval);
+        return Duration.ZERO.equals(interval) || (intervalMillis > 0 && idleMillis() >= intervalMillis);
     }
 }

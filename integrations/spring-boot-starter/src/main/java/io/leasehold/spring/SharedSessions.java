@@ -1,9 +1,8 @@
 package io.leasehold.spring;
 
 import com.google.common.collect.Maps;
-import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
-import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.spring.SharedSession.Stored;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
@@ -24,37 +23,46 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.SessionIdGenerator;
 
-/// Keeps HTTP sessions in a map, each with its timeout as its time to live. Thread-safe.
+/// Keeps HTTP sessions in a map, each with what is left of its timeout as its time to live. Thread-safe.
 ///
 /// A save merges the request's changes into the stored session by compare-and-set. It brings back no session that has been deleted.
-final class SharedSessions implements FindByIndexNameSessionRepository<SharedSession> {
+final class SharedSessions implements FindByIndexNameSessionRepository<SharedSession>, AutoCloseable {
     /// Those from which Spring Session takes the principal.
     static final Set<String> PRINCIPAL_ATTRIBUTES = Set.of(PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
 
     /// A cookie may have any length.
     private static final int ID_CHARS_MAX = 256;
-    private static final int DOUBTS_MAX = 3;
+    /// A session in use is listed again so often, and at least four times in its timeout.
+    private static final long LISTING_MILLIS = 60_000;
 
-    private final Supplier<RemoteHashMap<String, SharedSession.Stored>> sessions;
+    final SessionEvents events;
+
+    private final Supplier<RemoteHashMap<String, Stored>> sessions;
     private final PrincipalIndex index;
     private final Parts parts;
 
     /// @param interval the timeout of a new session
-    record Parts(ObjectValues values, Warnings warnings, SessionIdGenerator ids, Duration interval, InstantSource clock) {
+    record Parts(StoredValues values, Warnings warnings, SessionIdGenerator ids, Duration interval, InstantSource clock) {
+    }
+
+    /// What a save has done.
+    ///
+    /// @param before what the store had under the same id
+    /// @param life `null` if the session has expired, and is gone
+    private record Saved(@Nullable Stored before, Stored after, @Nullable Duration life) {
     }
 
     /// Opens its maps when it first needs them.
     SharedSessions(Leasehold client, SessionSettings settings, Parts parts) {
         this.parts = parts;
-        sessions = opening(client.map(settings.name(), Codec.UTF_8, Codec.ofRecord(SharedSession.Stored.class)), settings);
+        sessions = opening(settings.configure(client.map(settings.name(), Codec.UTF_8, Codec.ofRecord(Stored.class))));
         index = new PrincipalIndex(
-                opening(client.map(settings.name() + "/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)), settings),
-                ids -> Maps.transformValues(sessions.get().getAll(ids), SharedSession.Stored::principal));
+                opening(settings.configure(client.map(settings.name() + "/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)))),
+                ids -> Maps.transformValues(sessions.get().getAll(ids), Stored::principal));
+        events = new SessionEvents(client, settings, sessions, parts);
     }
 
-    private static <V> Supplier<RemoteHashMap<String, V>> opening(MapBuilder<String, V> map, SessionSettings settings) {
-        MapBuilder<String, V> builder = (settings.replicas() == 0 ? map.recreateIfLost() : map.replicas(settings.replicas()))
-                .timeout(settings.timeout());
+    private static <V> Supplier<RemoteHashMap<String, V>> opening(MapBuilder<String, V> builder) {
         AtomicReference<@Nullable RemoteHashMap<String, V>> opened = new AtomicReference<>();
         // Without a lock, so that requests do not wait one after another for a node that is down.
         return () -> {
@@ -73,80 +81,96 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
         return millis <= 0 || millis > MapOptions.TIME_TO_LIVE_MAX.toMillis() ? Duration.ZERO : Duration.ofMillis(millis);
     }
 
-    /// Runs a step that does no harm if it runs twice.
-    static <T> T despiteDoubts(Supplier<T> step) {
-        for (int doubts = 1;; doubts++) {
-            try {
-                return step.get();
-            } catch (OutcomeUnknownException e) {
-                if (doubts == DOUBTS_MAX) {
-                    throw e;
-                }
-            }
-        }
-    }
-
     @Override
     public SharedSession createSession() {
         long now = parts.clock.millis();
-        return sessionOf(parts.ids.generate(), new SharedSession.Stored(now, now, parts.interval.toMillis(), "", Map.of()), true);
-    }
-
-    private SharedSession sessionOf(String id, SharedSession.Stored stored, boolean isNew) {
-        return new SharedSession(id, stored, isNew, parts.values, parts.warnings, parts.ids);
+        return new SharedSession(parts.ids.generate(), new Stored(now, now, parts.interval.toMillis(), "", Map.of()), true, parts);
     }
 
     @Override
     public void save(SharedSession session) {
         String id = session.getId();
         String storedId = session.storedId();
-        Function<SharedSession.@Nullable Stored, SharedSession.Stored> changes = session.changes();
-        despiteDoubts(() -> storedId == null ? Optional.of(put(id, changes.apply(null)))
-                : storedId.equals(id) ? merge(id, changes) : move(storedId, id, changes)).ifPresent(saved -> {
-                    session.noteSaved(id, saved);
-                    if (!saved.principal().isEmpty()) {
-                        index.renew(saved.principal(), id, saved.intervalMillis());
-                    }
-                });
-    }
-
-    private SharedSession.Stored put(String id, SharedSession.Stored session) {
-        sessions.get().set(id, session, lifeOf(session.intervalMillis()));
-        return session;
-    }
-
-    private Optional<SharedSession.Stored> merge(String id, Function<SharedSession.@Nullable Stored, SharedSession.Stored> changes) {
-        for (SharedSession.Stored current; (current = sessions.get().get(id)) != null;) {
-            SharedSession.Stored next = changes.apply(current);
-            if (sessions.get().replace(id, current, next, lifeOf(next.intervalMillis()))) {
-                return Optional.of(next);
-            }
+        boolean isChanged = session.isChanged();
+        Function<@Nullable Stored, Stored> encoded = session.changes();
+        Function<@Nullable Stored, Saved> changes = before -> {
+            Stored after = encoded.apply(before);
+            return new Saved(before, after, session.lifeWith(after));
+        };
+        Saved saved = Retries.despiteDoubts(() -> storedId == null ? Optional.of(put(id, changes.apply(null)))
+                : storedId.equals(id) ? merge(id, changes) : move(storedId, id, changes)).orElse(null);
+        if (saved == null) {
+            return;
         }
-        return Optional.empty();
+        session.noteSaved(id, saved.after);
+        if (storedId == null) {
+            events.noteCreated(id, saved.after, Objects.requireNonNullElse(saved.life, parts.interval));
+        } else if (!storedId.equals(id)) {
+            events.noteMoved(storedId, saved.after);
+        }
+        if (saved.life == null) {
+            events.noteExpired(id, saved.after);
+            return;
+        }
+        if (storedId != null && (isChanged || !storedId.equals(id))) {
+            events.noteChanged(id, saved.after, saved.life);
+        }
+        if (!saved.after.principal().isEmpty() && needsListing(saved)) {
+            index.renew(saved.after.principal(), id, saved.after.intervalMillis());
+        }
+    }
+
+    private boolean needsListing(Saved saved) {
+        Stored before = saved.before;
+        Stored after = saved.after;
+        if (before == null || !before.principal().equals(after.principal()) || before.intervalMillis() != after.intervalMillis()) {
+            return true;
+        }
+        long periodMillis = after.intervalMillis() <= 0 ? LISTING_MILLIS : Math.clamp(after.intervalMillis() / 4, 1, LISTING_MILLIS);
+        long period = before.accessedMillis() / periodMillis;
+        return period != after.accessedMillis() / periodMillis || period != parts.clock.millis() / periodMillis;
+    }
+
+    private Saved put(String id, Saved session) {
+        if (session.life != null) {
+            sessions.get().set(id, session.after, session.life);
+        }
+        return new Saved(null, session.after, session.life);
+    }
+
+    private Optional<Saved> merge(String id, Function<@Nullable Stored, Saved> changes) {
+        return Retries.untilWon("the session", () -> {
+            Stored current = sessions.get().get(id);
+            if (current == null) {
+                return Optional.empty();
+            }
+            Saved next = changes.apply(current);
+            return (next.life == null ? sessions.get().remove(id, current) : sessions.get().replace(id, current, next.after, next.life))
+                    ? Optional.of(next) : null;
+        });
     }
 
     /// Nobody knows the new id yet. A copy stays only if the original has gone unchanged, so a logout in between holds.
-    private Optional<SharedSession.Stored> move(String from, String to,
-            Function<SharedSession.@Nullable Stored, SharedSession.Stored> changes) {
-        SharedSession.Stored current = sessions.get().get(from);
-        if (current == null) {
+    private Optional<Saved> move(String from, String to, Function<@Nullable Stored, Saved> changes) {
+        if (!sessions.get().containsKey(from)) {
             // An attempt in doubt may have moved it.
-            return merge(to, changes);
+            return merge(to, changes).map(saved -> new Saved(null, saved.after, saved.life));
         }
-        for (; current != null; current = sessions.get().get(from)) {
-            SharedSession.Stored next = put(to, changes.apply(current));
-            if (sessions.get().remove(from, current)) {
-                return Optional.of(next);
+        return Retries.untilWon("the session", () -> {
+            Stored current = sessions.get().get(from);
+            if (current == null) {
+                Retries.despiteDoubts(() -> sessions.get().delete(to));
+                return Optional.empty();
             }
-        }
-        deleteById(to);
-        return Optional.empty();
+            Saved next = put(to, changes.apply(current));
+            return sessions.get().remove(from, current) ? Optional.of(next) : null;
+        });
     }
 
     @Override
     public @Nullable SharedSession findById(String id) {
-        SharedSession.Stored stored = isId(id) ? sessions.get().get(id) : null;
-        return stored == null ? null : sessionOf(id, stored, false);
+        Stored stored = isId(id) ? sessions.get().get(id) : null;
+        return stored == null ? null : new SharedSession(id, stored, false, parts);
     }
 
     private static boolean isId(String id) {
@@ -155,16 +179,24 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
 
     @Override
     public void deleteById(String id) {
-        boolean _ = isId(id) && despiteDoubts(() -> sessions.get().delete(id));
+        if (isId(id)) {
+            Retries.despiteDoubts(() -> Optional.ofNullable(sessions.get().remove(id))).ifPresent(last -> events.noteDeleted(id, last));
+        }
     }
 
     @Override
     public Map<String, SharedSession> findByIndexNameAndIndexValue(String indexName, String principal) {
         Map<String, SharedSession> found = new HashMap<>();
         if (indexName.equals(PRINCIPAL_NAME_INDEX_NAME)) {
-            sessions.get().getAll(index.idsOf(principal)).forEach((id, stored) -> found.put(id, sessionOf(id, stored, false)));
+            sessions.get().getAll(index.idsOf(principal))
+                    .forEach((id, stored) -> found.put(id, new SharedSession(id, stored, false, parts)));
         }
         found.values().removeIf(session -> !session.principal().equals(principal));
         return found;
+    }
+
+    @Override
+    public void close() {
+        events.close();
     }
 }

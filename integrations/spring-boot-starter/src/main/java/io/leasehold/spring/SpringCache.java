@@ -1,12 +1,10 @@
 package io.leasehold.spring;
 
+import io.leasehold.integration.internal.CacheKeys.Key;
 import io.leasehold.integration.internal.FailSafeCache;
-import io.leasehold.integration.internal.ObjectKeys;
-import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.RemoteCache;
-import java.nio.ByteBuffer;
-import java.time.Duration;
+import io.leasehold.structures.RemoteCache.Reservation;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +14,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -24,10 +21,8 @@ import org.springframework.cache.support.SimpleValueWrapper;
 
 /// One of Spring's caches. What it cannot read is a miss, and what it cannot store goes uncached. Thread-safe.
 final class SpringCache implements Cache {
-    /// A method that throws leaves its [ticket][CacheableCall] behind, and one that takes longer than this goes uncached.
-    private static final Duration TICKET_LIFE = Duration.ofHours(1);
-    /// No encoded value begins with this byte.
-    private static final byte TICKET_MARK = 0;
+    /// Processes of 0.4.0 may put a ticket back as quickly as this one removes it.
+    private static final int TICKETS_MAX = 3;
 
     final FailSafeCache store;
     final Executor background;
@@ -36,15 +31,15 @@ final class SpringCache implements Cache {
     final LongAdder puts = new LongAdder();
 
     private final String name;
-    private final ObjectValues values;
-    private final LongSupplier random;
+    private final CacheEntries codec;
+    private final Commits commits;
 
-    SpringCache(String name, FailSafeCache store, ObjectValues values, Executor background, LongSupplier random) {
+    SpringCache(String name, FailSafeCache store, CacheEntries codec, Commits commits, Executor background) {
         this.name = name;
         this.store = store;
-        this.values = values;
+        this.codec = codec;
+        this.commits = commits;
         this.background = background;
-        this.random = random;
     }
 
     @Override
@@ -58,73 +53,59 @@ final class SpringCache implements Cache {
         return this;
     }
 
-    private @Nullable String textOf(Object key) {
-        try {
-            return ObjectKeys.textOf(key);
-        } catch (IllegalArgumentException e) {
-            store.warnings.warn("cannot use a " + key.getClass().getName() + " as a key", e);
-            return null;
-        }
-    }
-
-    private byte @Nullable [] encode(@Nullable Object value) {
-        try {
-            return values.encode(value);
-        } catch (IllegalArgumentException e) {
-            store.warnings.warn("does not store a value", e);
-            return null;
-        }
+    @Nullable Key keyOf(Object key) {
+        return codec.keyOf(key);
     }
 
     /// Removes what it cannot decode, so that a loader gets the key.
-    private @Nullable ValueWrapper decode(String key, byte @Nullable [] bytes) {
-        try {
-            return bytes == null || isTicket(bytes) ? null : new SimpleValueWrapper(values.decode(bytes));
-        } catch (IllegalArgumentException e) {
-            store.warnings.warn("cannot decode an entry", e);
-            Boolean _ = store.read(entries -> entries.asMap().remove(key, bytes));
+    private @Nullable ValueWrapper decode(Key key, byte @Nullable [] bytes) {
+        if (bytes == null || CacheEntries.isTicket(bytes)) {
             return null;
         }
+        ValueWrapper found = codec.decode(key, bytes);
+        if (found == null) {
+            store.read(key.text(), entries -> entries.asMap().remove(key.text(), bytes));
+        }
+        return found;
     }
 
-    private @Nullable ValueWrapper lookUp(@Nullable String key) {
-        ValueWrapper found = key == null ? null : decode(key, store.read(entries -> entries.get(key)));
+    @Nullable ValueWrapper lookUp(@Nullable Key key) {
+        ValueWrapper found = key == null ? null : decode(key, store.read(key.text(), entries -> entries.get(key.text())));
         (found == null ? misses : hits).increment();
         return found;
     }
 
-    private static boolean isTicket(byte @Nullable [] bytes) {
-        return bytes != null && bytes.length == 1 + Long.BYTES && bytes[0] == TICKET_MARK;
-    }
-
-    /// Returns the ticket in the entry, which all callers share until that changes. It is `null` if the caller must store nothing.
-    byte @Nullable [] takeTicket(Object key) {
-        String text = textOf(key);
-        byte[] fresh = ByteBuffer.allocate(1 + Long.BYTES).put(TICKET_MARK).putLong(random.getAsLong()).array();
-        return text == null ? null : store.read(entries -> {
-            byte[] present = entries.asMap().putIfAbsent(text, fresh, TICKET_LIFE);
-            return present == null ? fresh : isTicket(present) ? present : null;
+    /// Follows a miss. It returns `null` if the caller must store nothing.
+    @Nullable Reservation<byte[]> reserve(Key key) {
+        return store.read(key.text(), entries -> {
+            Reservation<byte[]> reservation = entries.reserve(key.text());
+            return reservation == null && removeTicket(entries, key, entries.get(key.text())) ? entries.reserve(key.text()) : reservation;
         });
     }
 
-    /// Stores a value if the entry still has the ticket.
-    void fill(Object key, byte[] ticket, @Nullable Object value) {
-        String text = textOf(key);
-        byte[] bytes = encode(value);
-        try {
-            if (text != null && bytes != null && Boolean.TRUE.equals(store.read(entries -> entries.asMap().replace(text, ticket, bytes)))) {
-                puts.increment();
+    /// Ends a reservation with the result of its method.
+    void fill(Key key, Reservation<byte[]> reservation, @Nullable Object value) {
+        commits.after(() -> {
+            try (reservation) {
+                byte[] bytes = codec.encode(key, value);
+                if (bytes != null && Boolean.TRUE.equals(store.read(key.text(), _ -> reservation.fill(bytes)))) {
+                    puts.increment();
+                }
+            } catch (IllegalArgumentException e) {
+                store.warnings.warn("does not store a value", e);
             }
-        } catch (IllegalArgumentException e) {
-            store.warnings.warn("does not store a value", e);
-        }
+        }, _ -> reservation.close());
     }
 
-    /// Repeats an operation that fills an absent entry and returns a present one, for as long as a ticket is in its way.
-    private static byte @Nullable [] pastTickets(RemoteCache<String, byte[]> entries, String key, Supplier<byte @Nullable []> operation) {
+    private static boolean removeTicket(RemoteCache<String, byte[]> entries, Key key, byte @Nullable [] present) {
+        return CacheEntries.isTicket(present) && entries.asMap().remove(key.text(), present);
+    }
+
+    /// Repeats an operation that fills an absent entry and returns a present one, if a ticket is in its way.
+    private static byte @Nullable [] pastTickets(RemoteCache<String, byte[]> entries, Key key, Supplier<byte @Nullable []> operation) {
         byte[] present = operation.get();
-        while (present != null && isTicket(present)) {
-            boolean _ = entries.asMap().remove(key, present);
+        for (int tickets = 0; tickets < TICKETS_MAX && CacheEntries.isTicket(present); tickets++) {
+            removeTicket(entries, key, present);
             present = operation.get();
         }
         return present;
@@ -132,7 +113,7 @@ final class SpringCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        return lookUp(textOf(key));
+        return lookUp(keyOf(key));
     }
 
     @Override
@@ -149,24 +130,24 @@ final class SpringCache implements Cache {
     @Override
     @SuppressWarnings("unchecked") // A loader of this key has returned it.
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        String text = textOf(key);
-        ValueWrapper found = lookUp(text);
-        RemoteCache<String, byte[]> entries = found == null && text != null ? store.loading() : null;
-        if (entries != null && text != null) {
+        Key stored = keyOf(key);
+        ValueWrapper found = lookUp(stored);
+        RemoteCache<String, byte[]> entries = found == null && stored != null ? store.loading(stored.text()) : null;
+        if (entries != null && stored != null) {
             AtomicReference<@Nullable ValueWrapper> own = new AtomicReference<>();
             Function<String, byte @Nullable []> load = _ -> {
                 T value = call(key, loader);
                 own.set(new SimpleValueWrapper(value));
                 puts.increment();
-                return encode(value);
+                return codec.encode(stored, value);
             };
             byte[] bytes = null;
             try {
-                bytes = pastTickets(entries, text, () -> entries.get(text, load));
+                bytes = pastTickets(entries, stored, () -> entries.get(stored.text(), load));
             } catch (LeaseException e) {
                 store.warnings.warn("refuses a load", e);
             }
-            found = own.get() != null ? own.get() : decode(text, bytes);
+            found = own.get() != null ? own.get() : decode(stored, bytes);
         }
         return found != null ? (T) found.get() : call(key, loader);
     }
@@ -203,15 +184,25 @@ final class SpringCache implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        String text = textOf(key);
-        if (text == null) {
-            return;
-        }
-        byte[] bytes = encode(value);
-        boolean _ = store.change(Set.of(text), entries -> {
+        Key stored = keyOf(key);
+        afterCommit(stored, stored == null ? store::clear : () -> putNow(stored, value));
+    }
+
+    /// A transaction of unknown outcome leaves neither the old value nor the new one.
+    private void afterCommit(@Nullable Key key, Runnable change) {
+        commits.after(change, mayHaveCommitted -> {
+            if (mayHaveCommitted) {
+                evictNow(key);
+            }
+        });
+    }
+
+    private void putNow(Key key, @Nullable Object value) {
+        byte[] bytes = codec.encode(key, value);
+        store.change(Set.of(key.text()), entries -> {
             try {
                 if (bytes != null) {
-                    entries.put(text, bytes);
+                    entries.put(key.text(), bytes);
                     puts.increment();
                     return;
                 }
@@ -219,41 +210,60 @@ final class SpringCache implements Cache {
                 store.warnings.warn("does not store a value", e);
             }
             // The old value must not outlive the one that replaces it.
-            boolean _ = entries.remove(text);
+            entries.remove(key.text());
         });
     }
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        String text = textOf(key);
-        byte[] bytes = encode(value);
+        Key stored = keyOf(key);
+        byte[] bytes = stored == null ? null : codec.encode(stored, value);
         try {
-            return text == null || bytes == null ? get(key)
-                    : decode(text, store.read(entries -> pastTickets(entries, text, () -> entries.asMap().putIfAbsent(text, bytes))));
+            return stored == null || bytes == null ? lookUp(stored) : decode(stored, store.read(stored.text(),
+                    entries -> pastTickets(entries, stored, () -> entries.asMap().putIfAbsent(stored.text(), bytes))));
         } catch (IllegalArgumentException e) {
             store.warnings.warn("does not store a value", e);
-            return get(key);
+            return lookUp(stored);
         }
     }
 
     @Override
     public void evict(Object key) {
-        String text = textOf(key);
-        boolean _ = text != null && store.change(Set.of(text), entries -> entries.remove(text));
+        Key stored = keyOf(key);
+        afterCommit(stored, () -> evictNow(stored));
+    }
+
+    /// @param key `null` if it has no text. Any entry may then be that of an equal key.
+    private void evictNow(@Nullable Key key) {
+        if (key == null) {
+            store.clear();
+        } else {
+            store.change(Set.of(key.text()), entries -> entries.remove(key.text()));
+        }
     }
 
     @Override
     public boolean evictIfPresent(Object key) {
-        String text = textOf(key);
+        Key stored = keyOf(key);
+        if (stored == null) {
+            return invalidate();
+        }
         AtomicBoolean wasPresent = new AtomicBoolean();
-        return text != null && store.change(Set.of(text), entries -> {
-            byte[] removed = entries.asMap().remove(text);
-            wasPresent.set(removed != null && !isTicket(removed));
+        return store.change(Set.of(stored.text()), entries -> {
+            byte[] removed = entries.asMap().remove(stored.text());
+            wasPresent.set(removed != null && !CacheEntries.isTicket(removed));
         }) && wasPresent.get();
     }
 
     @Override
     public void clear() {
-        boolean _ = store.change(null, RemoteCache::clear);
+        afterCommit(null, store::clear);
+    }
+
+    /// Unlike [#clear] it does not wait for a commit.
+    @Override
+    public boolean invalidate() {
+        store.clear();
+        return false;
     }
 }

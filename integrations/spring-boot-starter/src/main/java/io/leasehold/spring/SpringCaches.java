@@ -1,7 +1,8 @@
 package io.leasehold.spring;
 
+import io.leasehold.integration.internal.CacheKeys;
+import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.integration.internal.FailSafeCaches;
-import io.leasehold.integration.internal.ObjectValues;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.springframework.cache.CacheManager;
 
 /// The cache manager, which makes each cache when it is first wanted. Thread-safe.
@@ -17,17 +17,19 @@ final class SpringCaches implements CacheManager {
     private static final String FORMAT = "spring-object/1";
 
     private final FailSafeCaches stores;
-    private final ObjectValues values;
+    private final CacheKeys keys;
+    private final StoredValues values;
+    private final Commits commits;
     private final Executor background;
-    private final LongSupplier random;
     private final Map<String, SpringCache> caches = new ConcurrentHashMap<>();
     private final List<Consumer<SpringCache>> watchers = new ArrayList<>();
 
-    SpringCaches(FailSafeCaches stores, ObjectValues values, Executor background, LongSupplier random) {
+    SpringCaches(FailSafeCaches stores, CacheKeys keys, StoredValues values, Commits commits, Executor background) {
         this.stores = stores;
+        this.keys = keys;
         this.values = values;
+        this.commits = commits;
         this.background = background;
-        this.random = random;
     }
 
     @Override
@@ -39,7 +41,8 @@ final class SpringCaches implements CacheManager {
     private synchronized SpringCache create(String name) {
         SpringCache cache = caches.get(name);
         if (cache == null) {
-            cache = new SpringCache(name, stores.get(name, FORMAT), values, background, random);
+            FailSafeCache store = stores.get(name, FORMAT, true);
+            cache = new SpringCache(name, store, new CacheEntries(keys, values, store.warnings), commits, background);
             caches.put(name, cache);
             for (Consumer<SpringCache> watcher : watchers) {
                 watcher.accept(cache);

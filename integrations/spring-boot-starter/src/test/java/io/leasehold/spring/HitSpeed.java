@@ -1,6 +1,8 @@
 package io.leasehold.spring;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.math.Quantiles;
 import io.leasehold.lease.NodeMain;
 import io.leasehold.lease.SessionOptions;
@@ -15,10 +17,11 @@ import java.io.Serializable;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -34,8 +37,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/// Measures the hits of a `@Cacheable` method over TCP, beside Spring Data Redis with Lettuce. Each has a server process, an application
-/// process and its default settings, and they take turns. The argument names the Redis server's program.
+/// Measures the hits of a `@Cacheable` method over TCP and on the node's host, beside Spring Data Redis with Lettuce. Each has an
+/// application process and its default settings, and they take turns. The argument names the Redis server's program.
 final class HitSpeed {
     private static final int THREADS = 16;
     private static final int KEYS = 2000;
@@ -59,7 +62,10 @@ final class HitSpeed {
         try {
             serve(nodePort, Jvm.of(NodeMain.class).arguments("--memory", "256m", "--port", "" + nodePort).builder());
             serve(redisPort, new ProcessBuilder(args[0], "--bind", "127.0.0.1", "--port", "" + redisPort, "--save", ""));
-            Process leasehold = Jvm.of(Application.class).arguments("leasehold", "" + nodePort).start();
+            Map<String, Process> leasehold = new LinkedHashMap<>();
+            for (String place : List.of("TCP", "one host")) {
+                leasehold.put(place, Jvm.of(Application.class).arguments(place, "" + nodePort).start());
+            }
             Process redis = Jvm.of(Application.class).arguments("redis", "" + redisPort).start();
             for (Value value : Value.values()) {
                 compare(value, leasehold, redis);
@@ -80,19 +86,23 @@ final class HitSpeed {
         });
     }
 
-    private static void compare(Value value, Process leasehold, Process redis) throws IOException {
-        List<Double> rates = new ArrayList<>();
-        List<Double> ratios = new ArrayList<>();
+    private static void compare(Value value, Map<String, Process> leasehold, Process redis) throws IOException {
+        ListMultimap<String, Double> rates = ArrayListMultimap.create();
+        ListMultimap<String, Double> ratios = ArrayListMultimap.create();
         for (int turn = -WARM_UP_TURNS; turn < TURNS; turn++) {
-            double ours = turnOf(leasehold, value);
             double theirs = turnOf(redis, value);
-            if (turn >= 0) {
-                rates.add(ours);
-                ratios.add(ours / theirs);
+            for (String place : leasehold.keySet()) {
+                double ours = turnOf(leasehold.get(place), value);
+                if (turn >= 0) {
+                    rates.put(place, ours);
+                    ratios.put(place, ours / theirs);
+                }
             }
         }
-        System.out.printf(Locale.ROOT, "%-12s %,8.0f hits a second, %.2f times Spring Data Redis (%.2f to %.2f)%n", value,
-                Quantiles.median().compute(rates), Quantiles.median().compute(ratios), Collections.min(ratios), Collections.max(ratios));
+        leasehold.keySet().forEach(place -> System.out.printf(Locale.ROOT,
+                "%-12s %-8s %,9.0f hits a second, %.2f times Spring Data Redis (%.2f to %.2f)%n", value, place,
+                Quantiles.median().compute(rates.get(place)), Quantiles.median().compute(ratios.get(place)),
+                Collections.min(ratios.get(place)), Collections.max(ratios.get(place))));
     }
 
     private static double turnOf(Process application, Value value) throws IOException {
@@ -136,9 +146,9 @@ final class HitSpeed {
                 context.registerBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory("127.0.0.1", port));
                 context.registerBean(CacheManager.class, () -> RedisCacheManager.create(context.getBean(LettuceConnectionFactory.class)));
             } else {
-                // The starter's own client would choose shared memory on one host.
+                DeviceOptions device = subject.equals("TCP") ? DeviceOptions.soft().withLinks(Link.TCP) : DeviceOptions.soft();
                 context.registerBean(Leasehold.class, () -> Leasehold.builder().nodes("127.0.0.1:" + port)
-                        .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect());
+                        .options(SessionOptions.defaults().withDevice(device)).connect());
                 context.register(LeaseholdAutoConfiguration.class);
             }
             context.refresh();

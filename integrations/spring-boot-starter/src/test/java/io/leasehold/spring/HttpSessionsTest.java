@@ -3,15 +3,19 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.MapSession;
+import org.springframework.session.Session;
 import org.springframework.session.UuidSessionIdGenerator;
+import org.springframework.session.events.AbstractSessionEvent;
 
 @Timeout(300)
 class HttpSessionsTest {
@@ -35,8 +42,8 @@ class HttpSessionsTest {
     private final SharedSessions b = repository(client, 0, InstantSource.offset(InstantSource.system(), Duration.ofDays(365)));
 
     private SharedSessions repository(Leasehold on, int replicas, InstantSource clock) {
-        return new SharedSessions(on, new SessionSettings(true, "sessions", replicas, LONG),
-                new SharedSessions.Parts(new ObjectValues("io.leasehold.spring.*", "", getClass().getClassLoader()),
+        return new SharedSessions(on, new SessionSettings(true, "sessions", replicas, LONG, null),
+                new SharedSessions.Parts(Shop.values(),
                         new Warnings("a session", System::nanoTime), UuidSessionIdGenerator.getInstance(), Duration.ofMinutes(30), clock));
     }
 
@@ -133,5 +140,91 @@ class HttpSessionsTest {
 
         assertThat(a.findById(id).getAttributeNames()).containsExactly(PRINCIPAL);
         assertThat(Stream.of("x".repeat(1 << 20), "\ud800", "").map(a::findById)).containsOnlyNulls();
+    }
+
+    @Test
+    void aSessionExpiresAsInSpringSessionsOwnRepositories() {
+        Instant longAgo = Instant.now().minus(Duration.ofHours(1));
+        for (Consumer<Session> change : List.<Consumer<Session>>of(session -> session.setLastAccessedTime(longAgo),
+                session -> session.setMaxInactiveInterval(Duration.ZERO), session -> session.setMaxInactiveInterval(Duration.ofSeconds(-1)),
+                session -> session.setLastAccessedTime(Instant.now().minusSeconds(60)))) {
+            MapSession model = new MapSession();
+            SharedSession session = a.findById(logIn(a, "ann"));
+            Stream.of(model, session).forEach(change);
+            assertThat(session.isExpired()).isEqualTo(model.isExpired());
+
+            a.save(session);
+
+            assertThat(a.findById(session.getId()) == null).isEqualTo(model.isExpired());
+        }
+    }
+
+    @Test
+    void onlyAnAccessProlongsASession() {
+        String id = logIn(a, "ann");
+        change(a, id, session -> session.setLastAccessedTime(Instant.now().minus(Duration.ofMinutes(20))));
+        change(a, id, session -> session.setAttribute("by an administrator", true));
+
+        assertThat(client.map("sessions", Codec.UTF_8, Codec.ofRecord(SharedSession.Stored.class)).open().scan()).singleElement()
+                .satisfies(found -> assertThat(found.timeToLive()).isLessThanOrEqualTo(Duration.ofMinutes(10).plusMillis(1)));
+    }
+
+    @Test
+    void noListGrowsWithThePrincipalsSessions_andMostRequestsTouchNone() {
+        SharedSessions sessions = repository(client, 0, InstantSource.fixed(Instant.now()));
+        List<String> ids = Stream.generate(() -> logIn(sessions, "kiosk")).limit(1500).toList();
+        String impostor = logIn(sessions, "\0:kiosk");
+        var lists = client.map("sessions/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)).open();
+
+        assertThat(lists.values()).allMatch(list -> list.size() <= 65);
+        assertThat(b.findByPrincipalName("kiosk").keySet()).isEqualTo(Set.copyOf(ids));
+        assertThat(b.findByPrincipalName("\0:kiosk")).containsOnlyKeys(impostor);
+        lists.clear();
+        change(sessions, ids.getLast(), session -> session.setAttribute("cart", 1));
+        assertThat(lists).isEmpty();
+        change(b, ids.getLast(), session -> session.setAttribute("cart", 2));
+        assertThat(b.findByPrincipalName("kiosk")).as("once its time has come").containsOnlyKeys(ids.getLast());
+    }
+
+    private static Queue<String> listen(SharedSessions sessions) {
+        Queue<String> heard = new ConcurrentLinkedQueue<>();
+        sessions.events.start(sessions, event -> heard.add(event.getClass().getSimpleName().replaceAll("Session|Event", "") + " "
+                + ((AbstractSessionEvent) event).<Session>getSession().getAttribute(PRINCIPAL)));
+        return heard;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void eachProcessHearsOnceOfEachBeginningAndEnd(int replicas, @TempDir Path data) {
+        try (Leasehold durable = Leasehold.embedded(data); SharedSessions first = repository(durable, replicas, InstantSource.system());
+                SharedSessions second = repository(durable, replicas, InstantSource.system())) {
+            String earlier = logIn(first, "earlier");
+            List<Queue<String>> heard = List.of(listen(first), listen(second));
+            String leaving = logIn(second, "ann");
+            SharedSession renamed = first.findById(logIn(first, "bob"));
+            renamed.changeSessionId();
+            renamed.setAttribute("long", new byte[2 << 20]);
+            first.save(renamed);
+            change(first, leaving, session -> session.setAttribute(PRINCIPAL, "anne"));
+            Stream.of(first, second).forEach(sessions -> sessions.deleteById(leaving));
+            var notices = durable.map("sessions/events", Codec.UTF_8, Codec.ofRecord(SessionEvents.Notice.class)).timeout(LONG).open();
+            Await.until(LONG, "a session from before the events has a notice", () -> notices.containsKey(earlier));
+            // So it is when requests have prolonged a session.
+            notices.set(earlier, notices.get(earlier), Duration.ofMillis(1));
+            Await.until(LONG, "it has another", () -> notices.scan()
+                    .anyMatch(found -> found.key().equals(earlier) && found.timeToLive().toMinutes() > 10));
+
+            change(second, renamed.getId(), session -> {
+                session.setLastAccessedTime(Instant.now());
+                session.setMaxInactiveInterval(Duration.ofMillis(500));
+            });
+
+            Await.until(LONG, "all have heard", () -> heard.stream().allMatch(events -> events.contains("Expired bob")
+                    && events.contains("Deleted anne")));
+            assertThat(heard).allSatisfy(events -> assertThat(events.stream().filter(event -> !event.startsWith("Created")))
+                    .containsExactlyInAnyOrder("Deleted anne", "Expired bob"));
+            assertThat(heard.getFirst()).containsOnlyOnce("Created bob");
+            assertThat(heard.getLast()).containsOnlyOnce("Created ann", "Created bob");
+        }
     }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
 
 import com.google.common.base.Splitter;
-import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -76,8 +75,9 @@ final class RecordedSpringTest {
 
     @AutoClose
     private final Leasehold client = Leasehold.embedded();
-    private final SharedSessions sessions = new SharedSessions(client, new SessionSettings(true, "sessions", 0, Duration.ofSeconds(30)),
-            new SharedSessions.Parts(new ObjectValues("io.leasehold.spring.*", "", getClass().getClassLoader()),
+    private final SharedSessions sessions = new SharedSessions(client,
+            new SessionSettings(true, "sessions", 0, Duration.ofSeconds(30), null),
+            new SharedSessions.Parts(Shop.values(),
                     new Warnings("a session", System::nanoTime), () -> "id", INTERVAL, InstantSource.fixed(CREATED)));
 
     /// Writes a new recording to the named file. The class path must have the classes of a release.
@@ -135,14 +135,28 @@ final class RecordedSpringTest {
                 .forEach(fields -> open(fields.get(0), fields.get(1)).put(fields.get(2), HexFormat.of().parseHex(fields.get(3))));
     }
 
-    private static List<String> withoutRandomBytes(List<String> lines) {
-        return lines.stream().map(line -> line.replaceFirst("(\"ticket\"\t00)\\p{XDigit}{16}$", "$1")).toList();
-    }
-
+    /// A method that is running, or has thrown, has no entry any more.
     @Test
     void itStoresWhatTheReleaseStored() {
-        shop().run(shop -> assertThat(withoutRandomBytes(store(shop.getBean(Shop.Library.class))))
-                .containsExactlyElementsOf(withoutRandomBytes(Files.readAllLines(RECORDING))));
+        shop().run(shop -> assertThat(store(shop.getBean(Shop.Library.class)))
+                .containsExactlyElementsOf(Files.readAllLines(RECORDING).stream().filter(line -> !line.contains("\"ticket\"")).toList()));
+    }
+
+    /// The release reads and changes the entry by its text, with the cache's own operations.
+    @Test
+    void anEvictionByEitherReleaseReachesTheOthersEntry_andItsRunningMethod() throws IOException {
+        load(Files.readAllLines(RECORDING));
+        shop().run(shop -> {
+            Shop.Library library = shop.getBean(Shop.Library.class);
+            Map<String, byte[]> ofRelease = open(CACHE, "spring-object/1");
+            forEachEntry((key, _) -> library.forget(key));
+            assertThat(ofRelease).containsOnlyKeys("\"ticket\"");
+            assertThat(library.plain("ticket", () -> "past it")).isEqualTo(library.plain("ticket", () -> "a miss"));
+
+            assertThat(library.plain(7, () -> ofRelease.remove("7") == null ? "stale" : "a marker")).isEqualTo("stale");
+
+            assertThat(library.plain(7, () -> "fresh")).isEqualTo("fresh");
+        });
     }
 
     @Test

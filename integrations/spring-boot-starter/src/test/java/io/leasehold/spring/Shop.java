@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.integration.internal.ObjectValues;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -45,6 +46,11 @@ class Shop {
             return CompletableFuture.supplyAsync(result);
         }
 
+        @Cacheable(cacheNames = "books", key = "#key", unless = "true")
+        public Object never(Object key) {
+            return key;
+        }
+
         @CacheEvict("books")
         public void forget(Object key) {
         }
@@ -57,6 +63,10 @@ class Shop {
         public Object replace(Object key, Object value) {
             return value;
         }
+    }
+
+    static StoredValues values() {
+        return new StoredValues(new ObjectValues("io.leasehold.spring.*", "", Shop.class.getClassLoader()), null);
     }
 
     @Bean

@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.ImmutableListMultimap;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.leasehold.lease.MemoryNode;
@@ -18,6 +19,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +34,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,10 +49,17 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.NoOpCacheManager;
+import org.springframework.core.serializer.support.SerializationDelegate;
 import org.springframework.data.domain.PageImpl;
 import org.springframework.data.domain.PageRequest;
 import org.springframework.data.domain.Pageable;
 import org.springframework.data.domain.Sort;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+import tools.jackson.databind.json.JsonMapper;
 
 /// Two contexts stand for two processes.
 @Timeout(300)
@@ -271,5 +282,112 @@ class StarterTest {
                 .anyMatch(target -> target.getOwner().isEquivalentTo(RemoteCache.class))
                 .noneMatch(target -> target.getFullName().matches("io.leasehold.(rdma|lease|structures).internal.*")
                         || target.isAnnotatedWith("io.leasehold.rdma.internal.shared.InternalApi"));
+    }
+
+    @Test
+    void aMethodThatIsRunningOrHasEndedWithoutAResultTakesNoPlace() {
+        SHOP.withPropertyValues("leasehold.embedded=true", "leasehold.cache.defaults.maximum-size=10").run(context -> {
+            Shop.Library library = context.getBean(Shop.Library.class);
+            SpringCache cache = context.getBean(SpringCaches.class).getCache("books");
+            Object kept = library.plain("kept", FRESH);
+            for (int key = 0; key < 100; key++) {
+                library.never(key);
+            }
+
+            assertThat(library.plain("running", () -> cache.store.read(RemoteCache::size))).isEqualTo(1L);
+
+            assertThat(library.plain("kept", FRESH)).isEqualTo(kept);
+            assertThat(library.once(0, FRESH)).isEqualTo(library.once(0, FRESH));
+        });
+    }
+
+    private static final class Search {
+        private final transient String tenant;
+
+        Search(String tenant) {
+            this.tenant = tenant;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Search that && tenant.equals(that.tenant);
+        }
+
+        @Override
+        public int hashCode() {
+            return tenant.hashCode();
+        }
+    }
+
+    @Test
+    void unequalKeysShareNoValue_andNoEvictionIsSkipped() {
+        inTwo((a, b) -> methodsOf(a).forEach(method -> {
+            for (Function<String, Object> key : List.<Function<String, Object>>of(Search::new, _ -> new Object(),
+                    tenant -> ImmutableListMultimap.of("tenant", tenant))) {
+                assertThat(method.apply(key.apply("ann"), () -> "for ann")).isEqualTo("for ann");
+                assertThat(method.apply(key.apply("bob"), () -> "for bob")).isEqualTo("for bob");
+            }
+            Object unique = new Object();
+            assertThat(method.apply(unique, FRESH)).isEqualTo(method.apply(unique, FRESH));
+            Object old = method.apply(URI.create("shop://host"), FRESH);
+            b.forget(URI.create("SHOP://HOST"));
+            assertThat(method.apply(URI.create("shop://host"), FRESH)).isNotEqualTo(old);
+        }));
+    }
+
+    @Test
+    void anApplicationChangesOverToItsOwnSerializer() {
+        JsonMapper json = JsonMapper.builder().build();
+        SerializationDelegate books = new SerializationDelegate((value, out) -> json.writeValue(out, value),
+                in -> json.readValue(in, Shop.Book.class));
+        try (MemoryNode node = MemoryNode.start(NODE)) {
+            ApplicationContextRunner own = shopAt(node).withBean("leaseholdCacheSerializer", SerializationDelegate.class, () -> books);
+            shopAt(node).run(old -> own.run(next -> {
+                Shop.Library library = next.getBean(Shop.Library.class);
+                assertThat(old.getBean(Shop.Library.class).plain("old", FRESH)).isEqualTo(library.plain("old", FRESH));
+                assertThat(library.plain("new", FRESH)).isEqualTo(library.plain("new", FRESH));
+                assertThat(next.getBean(SpringCaches.class).getCache("books").store.<byte[]>read(entries -> entries.get("\"new\"")))
+                        .asString(StandardCharsets.UTF_8).contains("\"title\":\"a\"");
+                assertThat(library.plain("no book", () -> 1)).isNotEqualTo(library.plain("no book", () -> 2));
+                assertThat(old.getBean(Shop.Library.class).plain("new", () -> "a miss")).isEqualTo("a miss");
+            }));
+        }
+    }
+
+    @Test
+    void aCacheThatIsAwareOfTransactionsChangesAtTheCommit_andStillStoresNothingStale() {
+        TransactionTemplate transactions = new TransactionTemplate(new DataSourceTransactionManager(
+                new DriverManagerDataSource("jdbc:h2:mem:")));
+        try (MemoryNode node = MemoryNode.start(NODE)) {
+            shopAt(node).withPropertyValues("leasehold.cache.transaction-aware=true").run(aware -> shopAt(node).run(other -> {
+                Shop.Library a = aware.getBean(Shop.Library.class);
+                SpringCache b = other.getBean(SpringCaches.class).getCache("books");
+                for (boolean commits : List.of(false, true)) {
+                    b.clear();
+                    Stream.of("evicted", "evicted later").forEach(key -> b.put(key, "old"));
+                    transactions.executeWithoutResult(transaction -> {
+                        a.forget("evicted");
+                        a.replace("put", "new");
+                        Stream.of("filled", "stale").forEach(key -> a.plain(key, () -> "new"));
+                        b.evict("stale");
+                        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                            @Override
+                            public void afterCommit() {
+                                a.forget("evicted later");
+                            }
+                        });
+                        assertThat(presentIn(b)).containsExactly("evicted", "evicted later");
+                        if (!commits) {
+                            transaction.setRollbackOnly();
+                        }
+                    });
+                    assertThat(presentIn(b)).isEqualTo(commits ? List.of("put", "filled") : List.of("evicted", "evicted later"));
+                }
+            }));
+        }
+    }
+
+    private static List<String> presentIn(SpringCache cache) {
+        return Stream.of("evicted", "evicted later", "put", "filled", "stale").filter(key -> cache.get(key) != null).toList();
     }
 }
