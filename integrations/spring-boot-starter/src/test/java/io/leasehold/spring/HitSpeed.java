@@ -17,6 +17,7 @@ import java.io.Serializable;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.cache.CacheManager;
@@ -47,7 +49,7 @@ final class HitSpeed {
     private static final Duration TURN = Duration.ofSeconds(1);
     private static final String RESULT = "hits a second: ";
 
-    enum Value { RECORD, TEXT, TEN_RECORDS }
+    enum Value { RECORD, TEXT, TEN_RECORDS, MUTABLE_LIST }
 
     /// Redis's default encoding needs `Serializable`.
     record Book(String title, int edition, UUID copy) implements Serializable {
@@ -118,6 +120,8 @@ final class HitSpeed {
                 case RECORD -> book(number);
                 case TEXT -> book(number).toString();
                 case TEN_RECORDS -> IntStream.range(number, number + 10).mapToObj(Library::book).toList();
+                case MUTABLE_LIST -> IntStream.range(number, number + 10).mapToObj(Library::book)
+                        .collect(Collectors.toCollection(ArrayList::new));
             };
         }
 

@@ -1,7 +1,7 @@
 package io.leasehold.integration.internal;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.ObjectInputFilter;
 import java.io.ObjectInputStream;
 import java.io.ObjectStreamClass;
@@ -22,20 +22,55 @@ public final class CheckedInput extends ObjectInputStream {
     private static final int SLOTS_PER_BYTE = 8;
     private static final Pattern ARRAY = Pattern.compile("\\[+(?:L(.+);|[ZBCSIJFD])");
 
-    private final Function<ObjectStreamClass, Class<?>> classes;
+    private final Source source;
+    private final StreamGraph.Classes classes;
+    private final BiConsumer<ObjectStreamClass, Class<?>> onClass;
     private final UnaryOperator<@Nullable Object> resolver;
     /// Without them the stream has Java's own form.
     private final @Nullable ClassDescriptions descriptions;
     /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
     private long slotsLeft;
+    private boolean isGraphChecked;
 
-    private CheckedInput(byte[] bytes, int length, Function<ObjectStreamClass, Class<?>> classes, UnaryOperator<@Nullable Object> resolver,
-            @Nullable ClassDescriptions descriptions) throws IOException {
-        super(new ByteArrayInputStream(bytes, 0, length));
+    /// The stream reads byte by byte, and the JDK's source would take a lock for each.
+    private static final class Source extends InputStream {
+        final byte[] bytes;
+        int end;
+        private int at;
+
+        Source(byte[] bytes) {
+            this.bytes = bytes;
+            end = bytes.length;
+        }
+
+        @Override
+        public int read() {
+            return at < end ? Byte.toUnsignedInt(bytes[at++]) : -1;
+        }
+
+        @Override
+        public int read(byte[] into, int from, int length) {
+            int count = Math.min(length, available());
+            System.arraycopy(bytes, at, into, from, count);
+            at += count;
+            return count == 0 && length > 0 ? -1 : count;
+        }
+
+        @Override
+        public int available() {
+            return Math.max(0, end - at);
+        }
+    }
+
+    private CheckedInput(Source source, StreamGraph.Classes classes, BiConsumer<ObjectStreamClass, Class<?>> onClass,
+            UnaryOperator<@Nullable Object> resolver, @Nullable ClassDescriptions descriptions) throws IOException {
+        super(source);
+        this.source = source;
         this.classes = classes;
+        this.onClass = onClass;
         this.resolver = resolver;
         this.descriptions = descriptions;
-        slotsLeft = (long) SLOTS_PER_BYTE * bytes.length;
+        slotsLeft = (long) SLOTS_PER_BYTE * source.bytes.length;
         enableResolveObject(true);
         // The JVM's own filter stays in force.
         setObjectInputFilter(ObjectInputFilter.merge(this::limit, getObjectInputFilter()));
@@ -52,11 +87,7 @@ public final class CheckedInput extends ObjectInputStream {
 
     static @Nullable Object read(byte[] bytes, StreamGraph.Classes classes, BiConsumer<ObjectStreamClass, Class<?>> onClass,
             UnaryOperator<@Nullable Object> resolver, @Nullable ClassDescriptions descriptions) {
-        try (CheckedInput in = new CheckedInput(bytes, StreamGraph.check(bytes, descriptions, classes), description -> {
-            Class<?> type = classes.load().apply(description.getName());
-            onClass.accept(description, type);
-            return type;
-        }, resolver, descriptions)) {
+        try (CheckedInput in = new CheckedInput(new Source(bytes), classes, onClass, resolver, descriptions)) {
             return in.readObject();
         } catch (IOException | ClassNotFoundException | StackOverflowError e) {
             throw new IllegalArgumentException(e.toString(), e);
@@ -82,7 +113,13 @@ public final class CheckedInput extends ObjectInputStream {
     /// A filter would see the class only after it was loaded.
     @Override
     protected Class<?> resolveClass(ObjectStreamClass description) {
-        return classes.apply(description);
+        Class<?> type = classes.load().apply(description.getName());
+        onClass.accept(description, type);
+        if (!isGraphChecked && StreamGraph.mayHash(type, classes)) {
+            isGraphChecked = true;
+            source.end = StreamGraph.check(source.bytes, descriptions, classes);
+        }
+        return type;
     }
 
     @Override

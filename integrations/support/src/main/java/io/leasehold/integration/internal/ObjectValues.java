@@ -61,6 +61,7 @@ public final class ObjectValues {
     private final Map<String, Class<?>> loaded = new ConcurrentHashMap<>();
     private final ClassDescriptions descriptions = new ClassDescriptions(this::check);
     private final StreamGraph.Classes classes;
+    private final ImmutableValues immutables = new ImmutableValues();
 
     /// What a stream has in place of an object that is not `Serializable`.
     private static final class Parts implements Serializable {
@@ -96,7 +97,7 @@ public final class ObjectValues {
         });
         byte[] stored = bytes.toByteArray();
         if (!(value instanceof String)) {
-            decode(stored);
+            read(stored);
         }
         return stored;
     }
@@ -146,10 +147,14 @@ public final class ObjectValues {
         }
     }
 
-    /// Returns a copy of the value.
+    /// Returns a copy of the value, which callers share only if it is immutable.
     ///
     /// @throws IllegalArgumentException if the bytes are malformed, name a class that is not listed, or come from another form of a class
     public @Nullable Object decode(byte[] bytes) {
+        return immutables.get(bytes, this::read);
+    }
+
+    private @Nullable Object read(byte[] bytes) {
         try {
             return CheckedInput.read(bytes, classes, (_, _) -> { }, part -> part instanceof Parts parts ? join(parts) : part, descriptions);
         } catch (RuntimeException | LinkageError e) {

@@ -34,12 +34,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Follows the grammar of a serialized stream before any object is made, and bounds the hashing that reading it can cause. Not thread-safe.
+/// Follows the grammar of a serialized stream before any hash table is made, and bounds the hashing that reading it can cause. Not
+/// thread-safe.
 ///
 /// A set hashes its elements as it is read, and a list or a record hashes all that it holds. With references, a kilobyte can have that go
 /// on for years, and a filter of the stream does not see where a reference leads. The application's own beans answer for their `hashCode`.
@@ -47,6 +49,9 @@ final class StreamGraph {
     private static final long STEPS_MIN = 1 << 22;
     private static final int STEPS_PER_BYTE = 64;
     private static final int NONE = -1;
+    /// Further classes that hash nothing as they are read.
+    private static final Set<String> PLAIN = Set.of(ObjectValues.PARTS, "java.lang.Boolean", "java.lang.Character", "java.util.UUID",
+            "java.util.Date", "java.time.Ser");
 
     private final ByteBuffer in;
     private final @Nullable ClassDescriptions descriptions;
@@ -257,13 +262,18 @@ final class StreamGraph {
         }
     }
 
-    private Role roleOf(String name) {
-        Class<?> type = classes.load.apply(name);
-        if (type.isArray() || type.isRecord() || List.class.isAssignableFrom(type) || name.equals(ObjectValues.PARTS)) {
+    /// Whether reading an object of this class may hash what that holds.
+    static boolean mayHash(Class<?> type, Classes classes) {
+        return roleOf(type, classes) == Role.HASHES;
+    }
+
+    private static Role roleOf(Class<?> type, Classes classes) {
+        if (type.isArray() || type.isRecord() || List.class.isAssignableFrom(type) || PLAIN.contains(type.getName())
+                || Number.class.isAssignableFrom(type) || Enum.class.isAssignableFrom(type)) {
             return Role.PASSES_ON;
         }
-        return classes.isOwn.test(name) && !Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type) ? Role.OPAQUE
-                : Role.HASHES;
+        return classes.isOwn.test(type.getName()) && !Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)
+                ? Role.OPAQUE : Role.HASHES;
     }
 
     /// Takes each step that hashing may take.
@@ -273,7 +283,7 @@ final class StreamGraph {
         for (int handle = 0; handle < roles.length; handle++) {
             Shape shape = shapes.get(handle);
             roles[handle] = shape == null || isDescription.get(handle) ? Role.OPAQUE
-                    : byName.computeIfAbsent(shape.layout.name, this::roleOf);
+                    : byName.computeIfAbsent(shape.layout.name, name -> roleOf(classes.load.apply(name), classes));
         }
         // Each holder's edges become a chain, which begins in `last`.
         int[] last = new int[roles.length];

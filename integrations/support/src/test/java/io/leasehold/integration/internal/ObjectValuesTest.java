@@ -44,6 +44,7 @@ import java.util.Set;
 import java.util.TimeZone;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -269,5 +270,18 @@ class ObjectValuesTest {
         assertThat(copies).hasToString(urls.toString());
         assertThat(new HashSet<>(copies)).hasSize(2);
         assertThat(values.decode(values.encode(copies))).isEqualTo(copies);
+    }
+
+    @Test
+    void readersShareOnlyWhatNobodyCanChange() {
+        byte[] fixed = values.encode(List.of(new Reply<>(Map.of(Instant.EPOCH, Optional.of(DayOfWeek.MONDAY))), new Old(null)));
+        assertThat(values.decode(fixed)).isSameAs(values.decode(fixed));
+        for (Object part : List.of(new byte[1], new Instant[0], new ArrayList<>(), new Bean(), new Counts(), Date.from(Instant.EPOCH),
+                new AtomicLong(), new StringBuilder(), Collections.unmodifiableList(Arrays.asList(new Bean())))) {
+            for (Object value : List.of(part, new Reply<>(part), List.of(1, part), Map.of(1, part), Optional.of(part))) {
+                byte[] bytes = values.encode(value);
+                assertThat(values.decode(bytes)).isNotSameAs(values.decode(bytes));
+            }
+        }
     }
 }
