@@ -3,7 +3,7 @@ package io.leasehold.spring;
 import com.google.common.hash.HashCode;
 import com.google.common.primitives.Bytes;
 import io.leasehold.integration.internal.CacheKeys;
-import io.leasehold.integration.internal.CacheKeys.Key;
+import io.leasehold.integration.internal.CacheKeys.EntryKey;
 import io.leasehold.integration.internal.Warnings;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ final class CacheEntries {
     }
 
     /// Returns `null` if the key must go uncached.
-    CacheKeys.@Nullable Key keyOf(Object key) {
+    CacheKeys.@Nullable EntryKey keyOf(Object key) {
         try {
             return keys.of(key);
         } catch (IllegalArgumentException e) {
@@ -40,7 +40,7 @@ final class CacheEntries {
     }
 
     /// Returns `null` if the value must go uncached.
-    byte @Nullable [] encode(CacheKeys.Key key, @Nullable Object value) {
+    byte @Nullable [] encode(CacheKeys.EntryKey key, @Nullable Object value) {
         try {
             byte[] bytes = values.encode(value instanceof NullValue ? null : value);
             return key.owner() == null ? bytes : Bytes.concat(prefixOf(key.owner()), bytes);
@@ -59,7 +59,7 @@ final class CacheEntries {
     }
 
     /// Returns `null` if the bytes are no value for this key.
-    Cache.@Nullable ValueWrapper decode(CacheKeys.Key key, byte[] bytes) {
+    Cache.@Nullable ValueWrapper decode(CacheKeys.EntryKey key, byte[] bytes) {
         try {
             if (key.owner() == null) {
                 return new SimpleValueWrapper(values.decode(bytes));

@@ -1,6 +1,6 @@
 package io.leasehold.spring;
 
-import io.leasehold.integration.internal.CacheKeys.Key;
+import io.leasehold.integration.internal.CacheKeys.EntryKey;
 import io.leasehold.structures.RemoteCache.Reservation;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,7 +29,7 @@ final class CacheableCall implements Cache {
     private final AtomicReference<@Nullable Miss> miss = new AtomicReference<>();
     private volatile boolean isAsynchronous;
 
-    private record Miss(Key key, Reservation<byte[]> reservation) {
+    private record Miss(EntryKey key, Reservation<byte[]> reservation) {
     }
 
     private CacheableCall(SpringCache cache) {
@@ -86,7 +86,7 @@ final class CacheableCall implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        Key stored = cache.keyOf(key);
+        EntryKey stored = cache.keyOf(key);
         ValueWrapper found = cache.lookUp(stored);
         Reservation<byte[]> reservation = found == null && stored != null ? cache.reserve(stored) : null;
         if (stored != null && reservation != null) {

@@ -206,8 +206,7 @@ final class SessionEvents implements AutoCloseable {
     }
 
     private void note(String id, String state, Stored session, Duration life) {
-        if (keeper != null) {
-            Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout);
+        if (keeper != null && Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout)) {
             tryWrite(id, noticeOf(state, session), life, present -> !present.hasEnded());
         }
     }

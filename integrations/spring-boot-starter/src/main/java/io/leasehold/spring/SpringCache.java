@@ -1,6 +1,6 @@
 package io.leasehold.spring;
 
-import io.leasehold.integration.internal.CacheKeys.Key;
+import io.leasehold.integration.internal.CacheKeys.EntryKey;
 import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.RemoteCache;
@@ -53,12 +53,12 @@ final class SpringCache implements Cache {
         return this;
     }
 
-    @Nullable Key keyOf(Object key) {
+    @Nullable EntryKey keyOf(Object key) {
         return codec.keyOf(key);
     }
 
     /// Removes what it cannot decode, so that a loader gets the key.
-    private @Nullable ValueWrapper decode(Key key, byte @Nullable [] bytes) {
+    private @Nullable ValueWrapper decode(EntryKey key, byte @Nullable [] bytes) {
         if (bytes == null || CacheEntries.isTicket(bytes)) {
             return null;
         }
@@ -69,14 +69,14 @@ final class SpringCache implements Cache {
         return found;
     }
 
-    @Nullable ValueWrapper lookUp(@Nullable Key key) {
+    @Nullable ValueWrapper lookUp(@Nullable EntryKey key) {
         ValueWrapper found = key == null ? null : decode(key, store.read(key.text(), entries -> entries.get(key.text())));
         (found == null ? misses : hits).increment();
         return found;
     }
 
     /// Follows a miss. It returns `null` if the caller must store nothing.
-    @Nullable Reservation<byte[]> reserve(Key key) {
+    @Nullable Reservation<byte[]> reserve(EntryKey key) {
         return store.read(key.text(), entries -> {
             Reservation<byte[]> reservation = entries.reserve(key.text());
             return reservation == null && removeTicket(entries, key, entries.get(key.text())) ? entries.reserve(key.text()) : reservation;
@@ -84,7 +84,7 @@ final class SpringCache implements Cache {
     }
 
     /// Ends a reservation with the result of its method.
-    void fill(Key key, Reservation<byte[]> reservation, @Nullable Object value) {
+    void fill(EntryKey key, Reservation<byte[]> reservation, @Nullable Object value) {
         commits.after(() -> {
             try (reservation) {
                 byte[] bytes = codec.encode(key, value);
@@ -97,12 +97,12 @@ final class SpringCache implements Cache {
         }, _ -> reservation.close());
     }
 
-    private static boolean removeTicket(RemoteCache<String, byte[]> entries, Key key, byte @Nullable [] present) {
+    private static boolean removeTicket(RemoteCache<String, byte[]> entries, EntryKey key, byte @Nullable [] present) {
         return CacheEntries.isTicket(present) && entries.asMap().remove(key.text(), present);
     }
 
     /// Repeats an operation that fills an absent entry and returns a present one, if a ticket is in its way.
-    private static byte @Nullable [] pastTickets(RemoteCache<String, byte[]> entries, Key key, Supplier<byte @Nullable []> operation) {
+    private static byte @Nullable [] pastTickets(RemoteCache<String, byte[]> entries, EntryKey key, Supplier<byte @Nullable []> operation) {
         byte[] present = operation.get();
         for (int tickets = 0; tickets < TICKETS_MAX && CacheEntries.isTicket(present); tickets++) {
             removeTicket(entries, key, present);
@@ -130,7 +130,7 @@ final class SpringCache implements Cache {
     @Override
     @SuppressWarnings("unchecked") // A loader of this key has returned it.
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        Key stored = keyOf(key);
+        EntryKey stored = keyOf(key);
         ValueWrapper found = lookUp(stored);
         RemoteCache<String, byte[]> entries = found == null && stored != null ? store.loading(stored.text()) : null;
         if (entries != null && stored != null) {
@@ -184,12 +184,12 @@ final class SpringCache implements Cache {
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        Key stored = keyOf(key);
+        EntryKey stored = keyOf(key);
         afterCommit(stored, stored == null ? store::clear : () -> putNow(stored, value));
     }
 
     /// A transaction of unknown outcome leaves neither the old value nor the new one.
-    private void afterCommit(@Nullable Key key, Runnable change) {
+    private void afterCommit(@Nullable EntryKey key, Runnable change) {
         commits.after(change, mayHaveCommitted -> {
             if (mayHaveCommitted) {
                 evictNow(key);
@@ -197,7 +197,7 @@ final class SpringCache implements Cache {
         });
     }
 
-    private void putNow(Key key, @Nullable Object value) {
+    private void putNow(EntryKey key, @Nullable Object value) {
         byte[] bytes = codec.encode(key, value);
         store.change(Set.of(key.text()), entries -> {
             try {
@@ -216,7 +216,7 @@ final class SpringCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        Key stored = keyOf(key);
+        EntryKey stored = keyOf(key);
         byte[] bytes = stored == null ? null : codec.encode(stored, value);
         try {
             return stored == null || bytes == null ? lookUp(stored) : decode(stored, store.read(stored.text(),
@@ -229,12 +229,12 @@ final class SpringCache implements Cache {
 
     @Override
     public void evict(Object key) {
-        Key stored = keyOf(key);
+        EntryKey stored = keyOf(key);
         afterCommit(stored, () -> evictNow(stored));
     }
 
     /// @param key `null` if it has no text. Any entry may then be that of an equal key.
-    private void evictNow(@Nullable Key key) {
+    private void evictNow(@Nullable EntryKey key) {
         if (key == null) {
             store.clear();
         } else {
@@ -244,7 +244,7 @@ final class SpringCache implements Cache {
 
     @Override
     public boolean evictIfPresent(Object key) {
-        Key stored = keyOf(key);
+        EntryKey stored = keyOf(key);
         if (stored == null) {
             return invalidate();
         }

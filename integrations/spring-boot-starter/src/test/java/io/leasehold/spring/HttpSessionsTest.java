@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -225,6 +226,26 @@ class HttpSessionsTest {
                     .containsExactlyInAnyOrder("Deleted anne", "Expired bob"));
             assertThat(heard.getFirst()).containsOnlyOnce("Created bob");
             assertThat(heard.getLast()).containsOnlyOnce("Created ann", "Created bob");
+        }
+    }
+
+    @Test
+    void formerIdsLeaveTheIndex_andAnAttributeThatAListenerCannotReadHoldsNoEventUp() {
+        try (SharedSessions stranger = new SharedSessions(client, new SessionSettings(true, "sessions", 0, LONG, null),
+                new SharedSessions.Parts(new StoredValues(new ObjectValues("", "", getClass().getClassLoader()), null),
+                        new Warnings("a session", System::nanoTime), () -> "unused", LONG, InstantSource.system()))) {
+            Queue<String> heard = listen(stranger);
+            SharedSession session = a.findById(logIn(a, "ann"));
+            session.setAttribute("book", new Shop.Book("a", null));
+            for (int login = 0; login < 200; login++) {
+                session.changeSessionId();
+                a.save(session);
+            }
+            assertThat(client.map("sessions/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)).open().get("ann")).hasSize(1);
+
+            stranger.deleteById(session.getId());
+
+            Await.until(LONG, "it has heard of the end", () -> heard.contains("Deleted ann"));
         }
     }
 }

@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
 public final class CacheKeys {
     private final LoadingCache<Object, String> identities;
 
+    /// Where a key has its entry, and whose that must be.
+    ///
     /// @param owner `null` if the text says all
-    public record Key(String text, @Nullable HashCode owner) {
+    public record EntryKey(String text, @Nullable HashCode owner) {
     }
 
     public CacheKeys(LongSupplier random) {
@@ -24,16 +26,18 @@ public final class CacheKeys {
                 .build(_ -> "@" + random.getAsLong() + "/" + random.getAsLong());
     }
 
+    /// Checks the key against its `equals`.
+    ///
     /// @throws IllegalArgumentException if an unequal key may have the same text, or an equal one another
-    public Key of(Object key) {
+    public EntryKey of(Object key) {
         AtomicBoolean hasOwner = new AtomicBoolean();
         try {
             String text = ObjectKeys.checkedTextOf(key, _ -> {
                 hasOwner.set(true);
                 return "";
             });
-            return new Key(text, hasOwner.get() ? Hashing.murmur3_128().hashUnencodedChars(ObjectKeys.checkedTextOf(key, identities::get))
-                    : null);
+            return new EntryKey(text, !hasOwner.get() ? null
+                    : Hashing.murmur3_128().hashUnencodedChars(ObjectKeys.checkedTextOf(key, identities::get)));
         } catch (RuntimeException e) {
             // The key's own methods may throw anything, as a lazy collection does.
             throw new IllegalArgumentException(e.getMessage(), e);

@@ -92,7 +92,7 @@ public final class FailSafeCache implements AutoCloseable {
 
     private boolean isAllUp() {
         if (firstAttempt.getCount() > 0) {
-            Uninterruptibles.awaitUninterruptibly(firstAttempt, firstDeadline - clock.getAsLong(), TimeUnit.NANOSECONDS);
+            boolean _ = Uninterruptibles.awaitUninterruptibly(firstAttempt, firstDeadline - clock.getAsLong(), TimeUnit.NANOSECONDS);
         }
         return outages.isEmpty();
     }

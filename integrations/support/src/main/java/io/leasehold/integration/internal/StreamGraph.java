@@ -33,7 +33,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -115,8 +114,8 @@ final class StreamGraph {
 
     /// A class that writes itself may leave out the fields that it has declared, and then only that class can read on.
     private boolean hasOwnForm() {
-        return shapes.stream().filter(Objects::nonNull).map(Shape::layout).anyMatch(layout -> (layout.flags & SC_WRITE_METHOD) != 0
-                && classes.isOwn.test(layout.name) && Stream.of(classes.load.apply(layout.name).getDeclaredMethods())
+        return shapes.stream().anyMatch(shape -> shape != null && (shape.layout.flags & SC_WRITE_METHOD) != 0
+                && classes.isOwn.test(shape.layout.name) && Stream.of(classes.load.apply(shape.layout.name).getDeclaredMethods())
                         .anyMatch(method -> method.getName().equals("readObject")));
     }
 

@@ -109,7 +109,7 @@ class CacheKeysProperties {
         };
     }
 
-    private Optional<CacheKeys.Key> keyOf(Object key) {
+    private Optional<CacheKeys.EntryKey> keyOf(Object key) {
         try {
             return Optional.of(keys.of(key));
         } catch (IllegalArgumentException _) {

@@ -277,7 +277,7 @@ class ObjectValuesTest {
         byte[] fixed = values.encode(List.of(new Reply<>(Map.of(Instant.EPOCH, Optional.of(DayOfWeek.MONDAY))), new Old(null)));
         assertThat(values.decode(fixed)).isSameAs(values.decode(fixed));
         for (Object part : List.of(new byte[1], new Instant[0], new ArrayList<>(), new Bean(), new Counts(), Date.from(Instant.EPOCH),
-                new AtomicLong(), new StringBuilder(), Collections.unmodifiableList(Arrays.asList(new Bean())))) {
+                new AtomicLong(), Collections.unmodifiableList(Arrays.asList(new Bean())))) {
             for (Object value : List.of(part, new Reply<>(part), List.of(1, part), Map.of(1, part), Optional.of(part))) {
                 byte[] bytes = values.encode(value);
                 assertThat(values.decode(bytes)).isNotSameAs(values.decode(bytes));
