@@ -23,6 +23,9 @@ final class SharedSession implements Session {
     /// Spring keeps there what would run a bean's `@PreDestroy`. Stored bytes could have that call any method, so it is not stored.
     private static final String CALLBACK_PREFIX = "org.springframework.web.context.request.ServletRequestAttributes.DESTRUCTION_CALLBACK.";
 
+    /// Whether a save has failed to list it for its principal. The request saves again as it ends, and must not succeed without that.
+    volatile boolean isUnlisted;
+
     private final SharedSessions.Parts parts;
     /// Those that have been decoded or set. An empty one is absent.
     private final Map<String, Optional<Object>> attributes = new HashMap<>();

@@ -115,8 +115,10 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
         if (storedId != null && (isChanged || !storedId.equals(id))) {
             events.noteChanged(id, saved.after, saved.life);
         }
-        if (!saved.after.principal().isEmpty() && needsListing(saved)) {
+        if (!saved.after.principal().isEmpty() && (session.isUnlisted || needsListing(saved))) {
+            session.isUnlisted = true;
             index.renew(saved.after.principal(), id, saved.after.intervalMillis());
+            session.isUnlisted = false;
         }
     }
 

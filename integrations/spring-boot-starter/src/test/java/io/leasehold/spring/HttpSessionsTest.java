@@ -248,4 +248,18 @@ class HttpSessionsTest {
             Await.until(LONG, "it has heard of the end", () -> heard.contains("Deleted ann"));
         }
     }
+
+    @Test
+    void aLoginIsNotSavedAtTheSecondAttemptWithoutBeingListed() {
+        SharedSessions sessions = repository(client, 0, InstantSource.fixed(Instant.now()));
+        client.map("sessions/principals", Codec.INT, Codec.INT).open().close();
+        SharedSession session = sessions.createSession();
+        session.setAttribute(PRINCIPAL, "ann");
+        assertThatThrownBy(() -> sessions.save(session)).isInstanceOf(IllegalArgumentException.class);
+        client.destroyMap("sessions/principals");
+
+        sessions.save(session);
+
+        assertThat(b.findByPrincipalName("ann")).containsOnlyKeys(session.getId());
+    }
 }

@@ -119,6 +119,11 @@ final class StreamGraph {
                         .anyMatch(method -> method.getName().equals("readObject")));
     }
 
+    /// A superclass counts as a level, since a chain of them takes work and no bytes.
+    private static void requireShallow(int depth) {
+        Preconditions.checkArgument(depth <= CheckedInput.DEPTH_MAX, "it nests deeper than %s", CheckedInput.DEPTH_MAX);
+    }
+
     private void skip(long bytes) throws IOException {
         if (bytes < 0 || bytes > in.remaining()) {
             throw new EOFException();
@@ -185,7 +190,7 @@ final class StreamGraph {
     }
 
     private @Nullable Shape shape(int depth) throws IOException, ClassNotFoundException {
-        Preconditions.checkArgument(depth < CheckedInput.DEPTH_MAX, "it nests deeper than %s", CheckedInput.DEPTH_MAX);
+        requireShallow(depth);
         byte code = in.get();
         Preconditions.checkArgument(code != TC_PROXYCLASSDESC, "it holds a proxy");
         if (code == TC_NULL || code == TC_REFERENCE) {
@@ -225,11 +230,12 @@ final class StreamGraph {
     }
 
     private void data(Shape shape, int object, int depth) throws IOException, ClassNotFoundException {
+        requireShallow(depth);
         Layout layout = shape.layout;
         boolean isExternal = (layout.flags & SC_EXTERNALIZABLE) != 0;
         if (!isExternal) {
             if (shape.parent != null) {
-                data(shape.parent, object, depth);
+                data(shape.parent, object, depth + 1);
             }
             skip(layout.primitiveBytes);
             for (int i = 0; i < layout.references; i++) {
