@@ -413,6 +413,7 @@ public final class LeaseMutationTest {
             closeAnyhow(tried);
         }
         assertThat(failure).as("what the property found in %d tries", TRIES_MAX).isNotNull().hasMessageContaining(says);
+        System.out.println("caught: " + failure.getMessage().strip().lines().findFirst().orElseThrow());
     }
 
     private static void closeAnyhow(AutoCloseable cluster) {
