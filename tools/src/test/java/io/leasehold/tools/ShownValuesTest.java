@@ -113,7 +113,7 @@ final class ShownValuesTest {
         list.add(List.of(list));
         assertThat(StoredText.of(SPRING, spring.encode(list), List.of())).contains("[[(cycle)]]");
         for (int i = 0; i < 40; i++) {
-            list = List.of(list, list);
+            list = new ArrayList<>(List.of(list, list));
         }
         assertThat(StoredText.of(SPRING, spring.encode(list), List.of())).isEmpty();
     }
