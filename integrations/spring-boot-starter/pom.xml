@@ -192,6 +192,12 @@
       <artifactId>leasehold-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Clusters. -->
+    <dependency>
+      <groupId>io.leasehold</groupId>
+      <artifactId>leasehold-rig</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Unit tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -111,7 +111,8 @@ public final class RemoteCache<K, V> implements RemoteStructure {
             this.load = load;
         }
 
-        /// Ends the reservation, and stores the value unless it may be stale. Returns whether it has.
+        /// Ends the reservation, and stores the value unless it may be stale. Returns whether it has. As after a `put`, a full cache or
+        /// node may evict the value at once.
         ///
         /// @throws IllegalArgumentException if the value is too long; the reservation then stays
         public boolean fill(V value) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.leasehold.lease.LeaseException;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.RemoteCache.Reservation;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
@@ -14,6 +16,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 final class CacheReservationsTest {
@@ -63,6 +67,40 @@ final class CacheReservationsTest {
 
         assertThat(slow.fill("slow")).isTrue();
         assertThat(other.get(neighbour, _ -> "loaded")).isEqualTo(cache.get(neighbour));
+    }
+
+    /// The claim after the move or restart must not pass for the one before it.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReservationFromBeforeAMoveOrRestartStoresNothingStale(boolean restarts) {
+        List<Reservation<String>> before = IntStream.range(0, 60).mapToObj(cache::reserve).toList();
+        if (restarts) {
+            cluster.stop(1);
+            cluster.start(1);
+        } else {
+            cluster.operator(0, 1, 2).drain(1, false);
+        }
+        IntStream.range(0, 60).forEach(other::remove);
+        List<Reservation<String>> after = IntStream.range(0, 60).mapToObj(other::reserve).toList();
+
+        assertThat(before).noneMatch(reservation -> reservation.fill("stale"));
+        assertThat(after).allMatch(reservation -> reservation.fill("fresh"));
+    }
+
+    @Test
+    void atAFullNodeAFillEndsItsReservationWithoutAFailure() {
+        try (TestCluster small = TestCluster.inMemory(1).memory(16 << 20).startAll()) {
+            var full = small.connect().cache("cache", Codec.INT, Codec.BYTES).timeout(TestCluster.LONG).open();
+            var ballast = small.connect().map("ballast", Codec.INT, Codec.BYTES).open();
+            assertThatExceptionOfType(LeaseException.class)
+                    .isThrownBy(() -> IntStream.range(0, 1000).forEach(key -> ballast.set(key, new byte[100_000])));
+
+            assertThat(IntStream.range(0, 40)).allMatch(key -> full.reserve(key).fill(new byte[500_000]));
+
+            assertThat(full.size()).isLessThan(20);
+            assertThat(IntStream.range(0, 40)).allMatch(key -> full.get(key, _ -> new byte[1]) != null);
+            assertThat(full.fallbacks()).isZero();
+        }
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.leasehold.spring;
 
 import io.leasehold.integration.internal.CacheKeys.EntryKey;
-import io.leasehold.structures.RemoteCache.Reservation;
+import io.leasehold.spring.OpenMisses.Miss;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
-import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.interceptor.CacheOperationInvocationContext;
 import org.springframework.cache.interceptor.CacheableOperation;
 
 /// A cache as one call of a `@Cacheable` method sees it.
@@ -29,9 +29,6 @@ final class CacheableCall implements Cache {
     private final AtomicReference<@Nullable Miss> miss = new AtomicReference<>();
     private volatile boolean isAsynchronous;
 
-    private record Miss(EntryKey key, Reservation<byte[]> reservation) {
-    }
-
     private CacheableCall(SpringCache cache) {
         this.cache = cache;
         if (OPEN.isBound()) {
@@ -39,17 +36,14 @@ final class CacheableCall implements Cache {
         }
     }
 
-    /// Spring asks its resolver in each call, and only there says which annotation a `put` will stand for.
-    static CacheResolver around(CacheResolver resolver) {
-        return call -> {
-            Collection<? extends Cache> caches = resolver.resolveCaches(call);
-            if (!(call.getOperation() instanceof CacheableOperation)) {
-                return caches;
-            }
-            List<Cache> wrapped = new ArrayList<>(caches);
-            wrapped.replaceAll(cache -> cache instanceof SpringCache own ? new CacheableCall(own) : cache);
-            return wrapped;
-        };
+    /// Spring resolves the caches in each call, and only there says which annotation a `put` will stand for.
+    static Collection<? extends Cache> around(CacheOperationInvocationContext<?> call, Collection<? extends Cache> caches) {
+        if (!(call.getOperation() instanceof CacheableOperation)) {
+            return caches;
+        }
+        List<Cache> wrapped = new ArrayList<>(caches);
+        wrapped.replaceAll(cache -> cache instanceof SpringCache own ? new CacheableCall(own) : cache);
+        return wrapped;
     }
 
     /// Ends the reservations of a call that has thrown, or whose result Spring does not store. A cache is not told of that. Those of
@@ -80,7 +74,7 @@ final class CacheableCall implements Cache {
     private void end() {
         Miss open = miss.getAndSet(null);
         if (open != null) {
-            open.reservation.close();
+            open.close();
         }
     }
 
@@ -88,9 +82,8 @@ final class CacheableCall implements Cache {
     public @Nullable ValueWrapper get(Object key) {
         EntryKey stored = cache.keyOf(key);
         ValueWrapper found = cache.lookUp(stored);
-        Reservation<byte[]> reservation = found == null && stored != null ? cache.reserve(stored) : null;
-        if (stored != null && reservation != null) {
-            miss.set(new Miss(stored, reservation));
+        if (found == null && stored != null) {
+            miss.set(cache.reserve(stored));
         }
         return found;
     }
@@ -105,7 +98,7 @@ final class CacheableCall implements Cache {
     public void put(Object key, @Nullable Object value) {
         Miss open = miss.getAndSet(null);
         if (open != null) {
-            cache.fill(open.key, open.reservation, value);
+            cache.fill(open, value);
         }
     }
 

@@ -12,10 +12,9 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -33,7 +32,6 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.hibernate.autoconfigure.HibernatePropertiesCustomizer;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.cache.CacheManager;
-import org.springframework.cache.interceptor.BeanFactoryCacheOperationSourceAdvisor;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -97,20 +95,8 @@ public final class LeaseholdAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(SpringCaches.class)
-    SmartInitializingSingleton leaseholdCacheableCalls(ObjectProvider<CacheAspectSupport> aspects,
-            ObjectProvider<BeanFactoryCacheOperationSourceAdvisor> advisors) {
-        return () -> {
-            aspects.forEach(aspect -> {
-                // The aspect chooses its resolver in this step, which may not have run yet.
-                aspect.afterSingletonsInstantiated();
-                aspect.setCacheResolver(CacheableCall.around(Objects.requireNonNull(aspect.getCacheResolver())));
-            });
-            advisors.forEach(advisor -> {
-                if (advisor.getAdvice() instanceof MethodInterceptor aspect) {
-                    advisor.setAdvice(CacheableCall.ending(aspect));
-                }
-            });
-        };
+    static CacheGuard leaseholdCacheableCalls(ListableBeanFactory beans) {
+        return new CacheGuard(beans);
     }
 
     private static NodeHealth healthOf(Leasehold client, FailSafeCaches caches, CacheSettings settings) {

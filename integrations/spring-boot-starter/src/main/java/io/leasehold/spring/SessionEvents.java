@@ -51,6 +51,10 @@ final class SessionEvents implements AutoCloseable {
     private static final int LOOKS_MAX = 60;
     /// An entry of a map with events has up to 1 MiB, and an event has two.
     private static final int COPY_BYTES_MAX = 256 << 10;
+    /// A request waits for its notice for this fraction of the timeout.
+    private static final int PATIENCE_DIVISOR = 40;
+
+    final NoticeWrites writes;
 
     private final MapBuilder<String, Notice> builder;
     private final Duration timeout;
@@ -73,6 +77,7 @@ final class SessionEvents implements AutoCloseable {
             SharedSessions.Parts parts) {
         builder = settings.configure(client.map(settings.name() + "/events", Codec.UTF_8, Codec.ofRecord(Notice.class))).events();
         timeout = settings.timeout();
+        writes = new NoticeWrites(timeout.dividedBy(PATIENCE_DIVISOR));
         this.sessions = sessions;
         this.parts = parts;
     }
@@ -206,8 +211,17 @@ final class SessionEvents implements AutoCloseable {
     }
 
     private void note(String id, String state, Stored session, Duration life) {
-        if (keeper != null && Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout)) {
-            tryWrite(id, noticeOf(state, session), life, present -> !present.hasEnded());
+        if (keeper == null) {
+            return;
+        }
+        Notice notice = noticeOf(state, session);
+        boolean isTaken = writes.submit(id, notice.session.attributes().values().stream().mapToInt(bytes -> bytes.length).sum(), () -> {
+            if (Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout)) {
+                tryWrite(id, notice, life, present -> !present.hasEnded());
+            }
+        });
+        if (!isTaken) {
+            noteFailure(new IllegalStateException("too many notices of sessions wait for their nodes"));
         }
     }
 
@@ -232,6 +246,9 @@ final class SessionEvents implements AutoCloseable {
 
     @Override
     public void close() {
+        if (!writes.awaitAll(PAUSE)) {
+            LOG.log(Level.WARNING, "some sessions may go without an event, since the nodes of their notices do not respond");
+        }
         isClosed = true;
         Optional.ofNullable(keeper).ifPresent(Thread::interrupt);
     }

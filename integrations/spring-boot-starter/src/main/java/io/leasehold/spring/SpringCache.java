@@ -3,6 +3,7 @@ package io.leasehold.spring;
 import io.leasehold.integration.internal.CacheKeys.EntryKey;
 import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.spring.OpenMisses.Miss;
 import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteCache.Reservation;
 import java.util.Set;
@@ -33,6 +34,7 @@ final class SpringCache implements Cache {
     private final String name;
     private final CacheEntries codec;
     private final Commits commits;
+    private final OpenMisses openMisses = new OpenMisses();
 
     SpringCache(String name, FailSafeCache store, CacheEntries codec, Commits commits, Executor background) {
         this.name = name;
@@ -76,25 +78,26 @@ final class SpringCache implements Cache {
     }
 
     /// Follows a miss. It returns `null` if the caller must store nothing.
-    @Nullable Reservation<byte[]> reserve(EntryKey key) {
-        return store.read(key.text(), entries -> {
-            Reservation<byte[]> reservation = entries.reserve(key.text());
-            return reservation == null && removeTicket(entries, key, entries.get(key.text())) ? entries.reserve(key.text()) : reservation;
+    @Nullable Miss reserve(EntryKey key) {
+        Reservation<byte[]> reservation = store.read(key.text(), entries -> {
+            Reservation<byte[]> first = entries.reserve(key.text());
+            return first == null && removeTicket(entries, key, entries.get(key.text())) ? entries.reserve(key.text()) : first;
         });
+        return reservation == null ? null : openMisses.add(key, reservation);
     }
 
-    /// Ends a reservation with the result of its method.
-    void fill(EntryKey key, Reservation<byte[]> reservation, @Nullable Object value) {
+    /// Ends a miss with the result of its method.
+    void fill(Miss miss, @Nullable Object value) {
         commits.after(() -> {
-            try (reservation) {
-                byte[] bytes = codec.encode(key, value);
-                if (bytes != null && Boolean.TRUE.equals(store.read(key.text(), _ -> reservation.fill(bytes)))) {
+            try (miss) {
+                byte[] bytes = codec.encode(miss.key, value);
+                if (bytes != null && Boolean.TRUE.equals(store.read(miss.key.text(), _ -> miss.reservation.fill(bytes)))) {
                     puts.increment();
                 }
             } catch (IllegalArgumentException e) {
                 store.warnings.warn("does not store a value", e);
             }
-        }, _ -> reservation.close());
+        }, _ -> miss.close());
     }
 
     private static boolean removeTicket(RemoteCache<String, byte[]> entries, EntryKey key, byte @Nullable [] present) {
@@ -134,6 +137,8 @@ final class SpringCache implements Cache {
         ValueWrapper found = lookUp(stored);
         RemoteCache<String, byte[]> entries = found == null && stored != null ? store.loading(stored.text()) : null;
         if (entries != null && stored != null) {
+            // A loader waits for a reservation, which may be that of its own caller or transaction.
+            openMisses.close(stored);
             AtomicReference<@Nullable ValueWrapper> own = new AtomicReference<>();
             Function<String, byte @Nullable []> load = _ -> {
                 T value = call(key, loader);

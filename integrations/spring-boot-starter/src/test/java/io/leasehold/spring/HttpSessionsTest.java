@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
@@ -12,9 +15,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
@@ -206,6 +211,7 @@ class HttpSessionsTest {
             renamed.changeSessionId();
             renamed.setAttribute("long", new byte[2 << 20]);
             first.save(renamed);
+            assertThat(List.of(first, second)).allMatch(sessions -> sessions.events.writes.awaitAll(LONG));
             change(first, leaving, session -> session.setAttribute(PRINCIPAL, "anne"));
             Stream.of(first, second).forEach(sessions -> sessions.deleteById(leaving));
             var notices = durable.map("sessions/events", Codec.UTF_8, Codec.ofRecord(SessionEvents.Notice.class)).timeout(LONG).open();
@@ -226,6 +232,108 @@ class HttpSessionsTest {
                     .containsExactlyInAnyOrder("Deleted anne", "Expired bob"));
             assertThat(heard.getFirst()).containsOnlyOnce("Created bob");
             assertThat(heard.getLast()).containsOnlyOnce("Created ann", "Created bob");
+        }
+    }
+
+    /// Puts the sessions at node 0, and their notices at node 1.
+    private static void separate(TestCluster cluster) {
+        Leasehold founder = cluster.connect();
+        founder.map("sessions", Codec.UTF_8, Codec.ofRecord(SharedSession.Stored.class)).partitions(1).open().close();
+        founder.map("sessions/events", Codec.UTF_8, Codec.ofRecord(SessionEvents.Notice.class)).events().partitions(1).open().close();
+        cluster.operator(cluster.all()).move("sessions", 0, 0);
+        cluster.operator(cluster.all()).move("sessions/events", 0, 1);
+    }
+
+    @Test
+    void noRequestWaitsForTheNodeOfItsNotice_andEventsGoOnWhenThatReturns() {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll();
+                SharedSessions sessions = repository(cluster.connect(), 0, InstantSource.system())) {
+            separate(cluster);
+            Queue<String> heard = listen(sessions);
+            sessions.save(sessions.createSession());
+            Await.until(LONG, "it has heard of the first", () -> heard.contains("Created null"));
+            cluster.stop(1);
+
+            List<SharedSession> made = Stream.generate(sessions::createSession).limit(200).toList();
+            made.forEach(sessions::save);
+
+            assertThat(sessions.events.writes.awaitAll(Duration.ZERO)).as("the notices have been written or given up").isFalse();
+            assertThat(made).allMatch(session -> sessions.findById(session.getId()) != null);
+            cluster.start(1);
+            Await.until(LONG, "it hears again", () -> {
+                sessions.deleteById(logIn(sessions, "ann"));
+                return heard.contains("Deleted ann");
+            });
+        }
+    }
+
+    @Test
+    void eventsGoOnThroughAMove() {
+        try (TestCluster cluster = TestCluster.inMemory(3).startAll();
+                SharedSessions sessions = repository(cluster.connect(), 0, InstantSource.system())) {
+            separate(cluster);
+            Queue<String> heard = listen(sessions);
+            String id = logIn(sessions, "ann");
+            Await.until(LONG, "it has heard of the beginning", () -> heard.contains("Created ann"));
+
+            cluster.operator(0, 1, 2).drain(1, false);
+
+            assertThat(endsHeardOf(sessions, id, heard)).isOne();
+            assertThat(heard).containsOnlyOnce("Created ann");
+        }
+    }
+
+    @Test
+    void aRestoredSessionEndsWithAnEvent(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll();
+                SharedSessions sessions = repository(cluster.connect(), 1, InstantSource.system())) {
+            Queue<String> heard = listen(sessions);
+            String id = logIn(sessions, "ann");
+            Await.until(LONG, "it has heard of the beginning", () -> heard.contains("Created ann"));
+            cluster.backUp();
+            assertThat(endsHeardOf(sessions, id, heard)).isOne();
+
+            cluster.restore();
+
+            assertThat(endsHeardOf(sessions, id, heard)).isEqualTo(2);
+        }
+    }
+
+    /// Deletes Ann's session once the listener hears again.
+    private static long endsHeardOf(SharedSessions sessions, String id, Queue<String> heard) {
+        String probe = UUID.randomUUID().toString();
+        Await.until(LONG, "it hears", () -> {
+            sessions.deleteById(logIn(sessions, probe));
+            return heard.contains("Deleted " + probe);
+        });
+        int before = Collections.frequency(heard, "Deleted ann");
+        sessions.deleteById(id);
+        Await.until(LONG, "it has heard of the end", () -> Collections.frequency(heard, "Deleted ann") > before);
+        return Collections.frequency(heard, "Deleted ann");
+    }
+
+    @Test
+    void aNoticeThatItsFullNodeRefusesFailsNoRequest() {
+        try (TestCluster cluster = TestCluster.inMemory(2).memory(16 << 20).startAll();
+                SharedSessions sessions = repository(cluster.connect(), 0, InstantSource.system())) {
+            separate(cluster);
+            var ballast = cluster.connect().map("ballast", Codec.INT, Codec.BYTES).partitions(1).open();
+            cluster.operator(0, 1).move("ballast", 0, 1);
+            Queue<String> heard = listen(sessions);
+            sessions.save(sessions.createSession());
+            Await.until(LONG, "it has heard of the first", () -> heard.contains("Created null"));
+            assertThatThrownBy(() -> IntStream.range(0, 1000).forEach(key -> ballast.set(key, new byte[100_000])))
+                    .isInstanceOf(LeaseException.class);
+
+            SharedSession session = sessions.createSession();
+            session.setAttribute("cart", new byte[200_000]);
+            sessions.save(session);
+
+            assertThat(sessions.findById(session.getId())).isNotNull();
+            var notices = cluster.connect().map("sessions/events", Codec.UTF_8, Codec.ofRecord(SessionEvents.Notice.class)).open();
+            assertThat(notices.containsKey(session.getId())).isFalse();
+            cluster.connect().destroyMap("ballast");
+            Await.until(LONG, "it has a notice once there is room", () -> notices.containsKey(session.getId()));
         }
     }
 

@@ -4,11 +4,15 @@ import io.leasehold.integration.internal.ObjectValues;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.interceptor.SimpleCacheResolver;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -51,6 +55,16 @@ class Shop {
             return key;
         }
 
+        @Cacheable(cacheNames = "books", key = "#key", cacheManager = "cacheManager")
+        public Object ofNamedManager(Object key, Supplier<Object> result) {
+            return result.get();
+        }
+
+        @Cacheable(cacheNames = "books", key = "#key", cacheResolver = "shelves")
+        public Object ofNamedResolver(Object key, Supplier<Object> result) {
+            return result.get();
+        }
+
         @CacheEvict("books")
         public void forget(Object key) {
         }
@@ -72,5 +86,10 @@ class Shop {
     @Bean
     Library library() {
         return new Library();
+    }
+
+    @Bean
+    CacheResolver shelves(ObjectProvider<CacheManager> managers) {
+        return call -> new SimpleCacheResolver(managers.getObject()).resolveCaches(call);
     }
 }

@@ -87,7 +87,7 @@ class StarterTest {
 
     private static List<BiFunction<Object, Supplier<Object>, Object>> methodsOf(Shop.Library library) {
         return List.of(library::plain, library::once, (key, result) -> library.later(key, result).join(),
-                (key, result) -> library.laterOnce(key, result).join());
+                (key, result) -> library.laterOnce(key, result).join(), library::ofNamedManager, library::ofNamedResolver);
     }
 
     @Test
@@ -299,6 +299,48 @@ class StarterTest {
             assertThat(library.plain("kept", FRESH)).isEqualTo(kept);
             assertThat(library.once(0, FRESH)).isEqualTo(library.once(0, FRESH));
         });
+    }
+
+    /// A call that has waited in vain stores nothing.
+    @Test
+    void aSyncCallDoesNotWaitForItsOwnCaller() {
+        TransactionTemplate transactions = new TransactionTemplate(new DataSourceTransactionManager(
+                new DriverManagerDataSource("jdbc:h2:mem:")));
+        SHOP.withPropertyValues("leasehold.embedded=true", "leasehold.cache.transaction-aware=true").run(context -> {
+            Shop.Library library = context.getBean(Shop.Library.class);
+            SpringCache cache = context.getBean(SpringCaches.class).getCache("books");
+
+            library.plain("nested", () -> List.of(library.once("nested", () -> "inner")));
+            library.later("future", () -> List.of(library.laterOnce("future", () -> "inner").join())).join();
+            transactions.executeWithoutResult(_ -> {
+                library.plain("in a transaction", () -> "outer");
+                library.once("in a transaction", () -> "inner");
+            });
+
+            assertThat(Stream.of("nested", "future", "in a transaction").map(key -> cache.get(key, Object.class))).containsOnly("inner");
+        });
+    }
+
+    /// A proxy keeps the interceptors that a method has had at its first call.
+    @Test
+    void aMethodThatWasCalledDuringTheStartIsGuardedToo() {
+        SHOP.withPropertyValues("leasehold.embedded=true").withUserConfiguration(EarlyCaller.class).run(context -> {
+            Shop.Library library = context.getBean(Shop.Library.class);
+
+            library.ofNamedManager("key", () -> {
+                library.forget("key");
+                return "old";
+            });
+
+            assertThat(library.ofNamedManager("key", () -> "new")).isEqualTo("new");
+            assertThat(library.ofNamedManager("key", FRESH)).isEqualTo("new");
+        });
+    }
+
+    static final class EarlyCaller {
+        EarlyCaller(Shop.Library library) {
+            library.ofNamedManager("early", FRESH);
+        }
     }
 
     private static final class Search {
