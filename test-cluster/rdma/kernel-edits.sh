@@ -27,7 +27,7 @@ edit_for_this_host() {
 rxe_responder=drivers/infiniband/sw/rxe/rxe_resp.c
 
 # edit_window_bounds: makes Soft-RoCE check a remote access against the window's own bounds, and not only against those
-# of the memory region below it; see docs/rxe-window-bounds.md. The file as shipped is kept beside it.
+# of the memory region below it; see test-cluster/rdma/rxe-window-bounds.md. The file as shipped is kept beside it.
 edit_window_bounds() {
   cp -p "$rxe_responder" "$rxe_responder.as-shipped"
   edit "$rxe_responder" 's/\t\trxe_get\(mr\);\n\t\trxe_put\(mw\);\n/

@@ -1,5 +1,5 @@
 # Three durable members. Other services of this network connect to leasehold-0:7471,leasehold-1:7471,leasehold-2:7471.
-# They authenticate nobody, so no port is published; see docs/SECURITY.md.
+# They authenticate nobody, so no port is published; see docs/operations/SECURITY.md.
 x-member: &member
   image: leasehold
   restart: unless-stopped

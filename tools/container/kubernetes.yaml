@@ -1,4 +1,4 @@
-# Three durable members. They authenticate nobody until you give them certificates; see docs/SECURITY.md.
+# Three durable members. They authenticate nobody until you give them certificates; see docs/operations/SECURITY.md.
 apiVersion: v1
 kind: Service
 metadata:

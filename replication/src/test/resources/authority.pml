@@ -1,4 +1,4 @@
-/* The rule for one-sided reads of a replicated structure; docs/DESIGN-CLUSTER.md states it in words.
+/* The rule for one-sided reads of a replicated structure; docs/design/DESIGN-CLUSTER.md states it in words.
  *
  * Raft is taken as correct: there is one committed log, to which only the leader of the current term appends. A node learns nothing
  * about terms except by applying that log, so a deposed leader goes on as if it led, and any step of any node may be delayed for ever.

@@ -1,4 +1,4 @@
-/* The rule for mapped reads; docs/DESIGN-MEMORY.md states it in words. authority.pml has the further rule for a replicated structure.
+/* The rule for mapped reads; docs/design/DESIGN-MEMORY.md states it in words. authority.pml has the further rule for a replicated structure.
  *
  * One key has one slot and two blocks. The engine writes a block, links it, and reuses the other at once, for this key or for another.
  * A one-sided client's blocks are reused after a pass of the control thread instead. The node may stop for good or for a while, and a
