@@ -94,7 +94,7 @@ final class ReadmeTest {
     /// What the README names, and the page that says what is verified.
     private static Set<String> all(Pattern name) throws IOException {
         Set<String> names = new TreeSet<>();
-        for (String file : List.of("README.md", "docs/VERIFICATION.md")) {
+        for (String file : List.of("README.md", "docs/design/VERIFICATION.md")) {
             name.matcher(Files.readString(ROOT.resolve(file))).results().map(found -> found.group(1)).forEach(names::add);
         }
         return names;

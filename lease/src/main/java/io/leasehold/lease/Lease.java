@@ -157,7 +157,7 @@ public final class Lease implements AutoCloseable {
     ///
     /// @throws OutcomeUnknownException if a part may have been copied
     public void copyTo(long offset, Lease target, long targetOffset, long lengthBytes) {
-        new Copying(this, offset, target, targetOffset, lengthBytes).run();
+        new LeaseCopier(this, offset, target, targetOffset, lengthBytes).run();
     }
 
     /// Upgrades to an exclusive lease with all rights, and waits up to 1 s for other holders; see

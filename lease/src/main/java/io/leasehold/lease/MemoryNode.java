@@ -3,7 +3,7 @@ package io.leasehold.lease;
 import com.google.common.base.Preconditions;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.call.CallProvider;
-import io.leasehold.lease.internal.client.control.Enquirer;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.client.session.RosterWatch;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.Ledger;
@@ -165,7 +165,7 @@ public final class MemoryNode implements AutoCloseable {
                 .withTimeouts(RosterWatch.PERIOD, SessionOptions.defaults().requestTimeout())
                 .withPrincipal(tls.authenticates() ? "" : AccessPolicy.NODE_PRINCIPAL);
         try (RdmaDevice device = RdmaDevice.open(asking.device(), tls)) {
-            new RosterWatch(new Enquirer(device, asking, () -> new UUID(secret.nextLong(), secret.nextLong()), asking.clock()),
+            new RosterWatch(new SessionlessQueries(device, asking, () -> new UUID(secret.nextLong(), secret.nextLong()), asking.clock()),
                     () -> await(control.standing(), "respond"), () -> await(control.roster(), "respond"), control::learn).run(closing);
         } catch (RdmaException e) {
             LOG.log(Level.WARNING, "the node cannot read the rosters of the other members, and so may not learn if it is discarded", e);

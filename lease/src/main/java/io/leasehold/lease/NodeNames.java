@@ -57,7 +57,11 @@ record NodeNames(SessionCore core) {
 
     private boolean has(AccessPolicy.Kind kind, String name) {
         try {
-            Object _ = kind == AccessPolicy.Kind.HEAP ? openHeap(name, 0, false) : openNamed(name, 0, false);
+            if (kind == AccessPolicy.Kind.HEAP) {
+                openHeap(name, 0, false);
+            } else {
+                openNamed(name, 0, false);
+            }
             return true;
         } catch (NoSuchNameException _) {
             return false;

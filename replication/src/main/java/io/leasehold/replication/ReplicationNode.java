@@ -67,7 +67,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Puts a memory node together with its data directory, its groups and their `Keeper`, and closes them. Thread-safe.
+/// Puts a memory node together with its data directory, its groups and their `MemberUpkeep`, and closes them. Thread-safe.
 /// @hidden
 @InternalApi
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
@@ -292,9 +292,9 @@ public final class ReplicationNode implements DurableNode {
         if (admit.getAsBoolean() && data.identity().hasJoined()) {
             Groups _ = startGroups(others, surroundings);
         }
-        Keeper keeper = new Keeper(data, admission, client, health, activity, stopping);
+        MemberUpkeep keeper = new MemberUpkeep(data, admission, client, health, activity, stopping);
         keeper.start(admit, () -> Objects.requireNonNullElseGet(groups, () -> startGroups(others, surroundings)),
-                new Keeper.Duties(new Announcer(node), tokens, witnesses, neighbours, streams), this::closeInBackground, this::fail);
+                new MemberUpkeep.Duties(new Announcer(node), tokens, witnesses, neighbours, streams), this::closeInBackground, this::fail);
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {
             // A group has failed while others were loading, so closing has missed the groups.
@@ -395,7 +395,7 @@ public final class ReplicationNode implements DurableNode {
         Threads.daemon("leasehold-node-stop").start(this::close);
     }
 
-    private void stop(Keeper keeper, PeerMonitor neighbours) {
+    private void stop(MemberUpkeep keeper, PeerMonitor neighbours) {
         // It may be loading a replica for which the node has no room.
         keeper.join(Objects.requireNonNull(tables)::close);
         Groups all = groups;
@@ -434,7 +434,11 @@ public final class ReplicationNode implements DurableNode {
             Threads.daemon("leasehold-node-close").start(node::close);
         }
         Throwable cause = failure;
-        boolean _ = cause == null ? ended.complete(null) : ended.completeExceptionally(cause);
+        if (cause == null) {
+            ended.complete(null);
+        } else {
+            ended.completeExceptionally(cause);
+        }
     }
 
     private synchronized void closeAll() {

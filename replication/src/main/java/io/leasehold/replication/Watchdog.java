@@ -90,7 +90,9 @@ final class Watchdog implements AutoCloseable {
     }
 
     private void judge() throws IOException {
-        boolean _ = health.isProbing() || activity.rest(IDLE_REST);
+        if (!health.isProbing()) {
+            activity.rest(IDLE_REST);
+        }
         health.judge(groups.get().map(Groups::vitals).orElse(List.of()), witnesses.trouble().or(neighbours::clockTrouble),
                 neighbours.cannotCallOut());
         groups.get().ifPresent(all -> readiness.judge(all.vitals(), all.catalogue().layout(), all.peers()::lastStatus));

@@ -92,8 +92,11 @@ final class LostFilesTest {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.filter(one -> !one.toString().endsWith("lock")).toList()) {
                 Path target = to.resolve(from.relativize(file).toString());
-                Path _ = Files.isDirectory(file) ? Files.createDirectories(target)
-                        : Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+                if (Files.isDirectory(file)) {
+                    Files.createDirectories(target);
+                } else {
+                    Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+                }
             }
         }
     }

@@ -181,7 +181,11 @@ final class ReplicatedStructuresTest implements RunSeed.Reported {
         inThreads(8, thread -> IntStream.range(0, each).forEach(i -> {
             maps.get(thread % 2).merge(0L, 1L, Long::sum);
             maps.get(thread % 2).computeAll(List.of(1L, 2L, 2L), (_, sum) -> sum == null ? 1 : sum + 1);
-            long _ = i % 4 == 0 ? counters.get(thread % 2).updateAndGet(sum -> sum + 1) : counters.get(thread % 2).incrementAndGet();
+            if (i % 4 == 0) {
+                counters.get(thread % 2).updateAndGet(sum -> sum + 1);
+            } else {
+                counters.get(thread % 2).incrementAndGet();
+            }
         }));
         assertThat(maps.getFirst()).isEqualTo(Map.of(0L, 8L * each, 1L, 8L * each, 2L, 16L * each));
         assertThat(counters.getLast().get()).isEqualTo(8L * each);

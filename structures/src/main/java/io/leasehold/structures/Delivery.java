@@ -1,6 +1,6 @@
 package io.leasehold.structures;
 
-import io.leasehold.lease.internal.resident.Renewing;
+import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.structures.internal.client.queue.QueueStore;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import java.util.concurrent.locks.ReentrantLock;
@@ -52,7 +52,7 @@ public final class Delivery<E> {
     public boolean renew() {
         lock.lock();
         try {
-            isOver = isOver || !Renewing.run(claim::renew);
+            isOver = isOver || !RenewalMark.run(claim::renew);
             return !isOver;
         } finally {
             lock.unlock();

@@ -5,7 +5,7 @@ import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.rebalance.MovePlan;
-import io.leasehold.structures.internal.backup.Turn;
+import io.leasehold.structures.internal.backup.CommandLock;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.Survey;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -71,10 +71,10 @@ public final class GroupMoves {
     /// @param warnings is told if there is no lock to take
     /// @throws IllegalStateException if another command is still at work after the time that one move may take
     @SuppressWarnings("exports") // Only the command line calls it, to which the internal package is exported.
-    public Turn takeTurn(Consumer<String> warnings) {
+    public CommandLock takeTurn(Consumer<String> warnings) {
         RemoteLock lock = RemoteLock.open(members.session(), LOCK);
         String alone = "make sure that no other command changes the members meanwhile: ";
-        Turn turn = new Turn(lock, lock::isHeldByCurrentThread, wait.length(),
+        CommandLock turn = new CommandLock(lock, lock::isHeldByCurrentThread, wait.length(),
                 () -> warnings.accept("waits for another command that changes the members"), e -> warnings.accept(alone + e.getMessage()));
         Request.Body probe = new Request.Propose(LockRequest.PROBE);
         if (client.ask(Place.CATALOGUE.group(), probe, client.begin("reading the members")).response()
@@ -190,7 +190,9 @@ public final class GroupMoves {
     private MovePlan plan(Set<Integer> drained) {
         List<Integer> added = members.layout().members().stream().filter(member -> !member.isActive() && !member.isLeaving())
                 .map(Layout.Member::node).filter(node -> !drained.contains(node)).toList();
-        boolean _ = added.isEmpty() || holdsWithin(JOINING, survey -> survey.allRespond(added));
+        if (!added.isEmpty()) {
+            holdsWithin(JOINING, survey -> survey.allRespond(added));
+        }
         return MovePlan.of(client, drained);
     }
 

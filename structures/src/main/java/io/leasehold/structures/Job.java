@@ -2,7 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
-import io.leasehold.lease.internal.resident.Renewing;
+import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.structures.internal.client.work.WorkStore;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.protocol.work.Element;
@@ -95,7 +95,7 @@ public final class Job<E> {
 
     /// Restarts the visibility timeout.
     public boolean renew() {
-        return Renewing.run(() -> run(step(WorkOperation.Verdict.RENEW, 0)));
+        return RenewalMark.run(() -> run(step(WorkOperation.Verdict.RENEW, 0)));
     }
 
     /// Holds the job for `time` from now, which may be more or less than the visibility timeout.
@@ -103,7 +103,7 @@ public final class Job<E> {
     /// @throws UnsupportedOperationException if a node is of 0.3.0
     public boolean renew(Duration time) {
         Preconditions.checkArgument(time.isPositive(), "the time %s is not positive; release the job instead", time);
-        return Renewing.run(() -> run(step(WorkOperation.Verdict.EXTEND, WorkShape.micros(time))));
+        return RenewalMark.run(() -> run(step(WorkOperation.Verdict.EXTEND, WorkShape.micros(time))));
     }
 
     /// Makes the job a dead letter now, whatever deliveries it has left.

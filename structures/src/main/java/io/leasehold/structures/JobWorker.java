@@ -95,7 +95,11 @@ public final class JobWorker implements AutoCloseable {
                 stopInterrupts();
                 free.acquireUninterruptibly(threads);
             } finally {
-                boolean _ = failure == null ? ended.complete(null) : ended.completeExceptionally(failure);
+                if (failure == null) {
+                    ended.complete(null);
+                } else {
+                    ended.completeExceptionally(failure);
+                }
             }
         });
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The faults P1 to P13 of RACE hashing as published and as implemented elsewhere (see docs/DESIGN-STRUCTURES.md), one test or more
+/// The faults P1 to P13 of RACE hashing as published and as implemented elsewhere (see docs/design/DESIGN-STRUCTURES.md), one test or more
 /// each. Each fails on the behaviour that it is named after.
 class RemoteHashMapFaultsTest {
     private static final Predicate<String> CAS = "CAS"::equals;

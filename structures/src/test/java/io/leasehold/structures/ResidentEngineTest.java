@@ -19,7 +19,7 @@ import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.internal.format.map.SlotWord;
-import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.testkit.Await;
 import java.lang.management.ManagementFactory;
@@ -186,7 +186,7 @@ public final class ResidentEngineTest {
 
         rights = Set.of(AccessRight.READ);
         node.reload();
-        assertThat(Declines.read(ByteBuffer.wrap(client.set())).reason()).as("a write without the right")
+        assertThat(DeclineCodec.read(ByteBuffer.wrap(client.set())).reason()).as("a write without the right")
                 .isEqualTo(Declined.Reason.REFUSED);
         assertThat(client.caller.visit(_ -> true)).as("a visit without the right").isFalse();
 

@@ -142,7 +142,7 @@ final class Client {
     private static Map<String, Object> forJson(Map<String, ?> fields) {
         Map<String, Object> all = new LinkedHashMap<>(fields);
         fields.forEach((name, value) -> {
-            if (value instanceof Shown shown) {
+            if (value instanceof DisplayedValue shown) {
                 all.put(name, shown.field());
                 String text = shown.toString();
                 if (!text.equals(shown.field().toString())) {

@@ -83,7 +83,7 @@ final class EntryCommands {
             @Option(names = "--components", paramLabel = "NAME", split = ",", description = COMPONENTS) @Nullable List<String> components)
             throws IOException, InterruptedException {
         long limit = selection.limit();
-        Predicate<Shown> isWanted = selection.filter(io);
+        Predicate<DisplayedValue> isWanted = selection.filter(io);
         return io.runOnExisting(client -> {
             StructureInfo info = Client.require(client, name);
             Notation values = Notation.ofValues(Priorities.isQueue(info) ? info

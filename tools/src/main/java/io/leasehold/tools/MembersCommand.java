@@ -4,7 +4,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.Members.Member;
-import io.leasehold.structures.internal.backup.Turn;
+import io.leasehold.structures.internal.backup.CommandLock;
 import io.leasehold.tools.Watch.Look;
 import io.leasehold.tools.display.Terminal;
 import java.io.PrintWriter;
@@ -100,7 +100,7 @@ final class MembersCommand {
         }
         try (Watch watch = nodes.open()) {
             GroupMoves moves = GroupMoves.of(reach(watch).members(), Duration.ofSeconds(waitSeconds), _ -> { });
-            try (Turn _ = moves.takeTurn(this::warn)) {
+            try (CommandLock _ = moves.takeTurn(this::warn)) {
                 moves.remove(node);
             }
             return print(List.of("node " + node + " is removed"));

@@ -4,7 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Partitions;
-import io.leasehold.structures.internal.backup.Turn;
+import io.leasehold.structures.internal.backup.CommandLock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -41,7 +41,7 @@ final class MoveCommands {
     static int rebalance(@Mixin Client io, @Mixin Wait wait) throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
-            try (Turn _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
+            try (CommandLock _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
                 groups.ifPresent(GroupMoves::checkRebalance);
                 Partitions.of(client, progress(io)).rebalance();
                 groups.ifPresent(GroupMoves::rebalance);
@@ -57,7 +57,7 @@ final class MoveCommands {
             boolean discard) throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
-            try (Turn _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
+            try (CommandLock _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
                 groups.ifPresent(moves -> moves.checkDrain(node));
                 // A durable member stops when its groups have left, so they go last.
                 Partitions.of(client, progress(io)).drain(node, discard);

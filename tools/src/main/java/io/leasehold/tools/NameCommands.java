@@ -5,7 +5,7 @@ import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.tools.display.Terminal;
-import io.leasehold.tools.types.Sized;
+import io.leasehold.tools.types.SizedStructure;
 import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.time.Duration;
@@ -61,7 +61,7 @@ final class NameCommands {
             client.session().cluster().nodes().stream().filter(node -> !responding.contains(node))
                     .forEach(node -> io.note("node " + node + " does not respond, so what it holds without replicas is unreachable"));
             Table table = new Table("NAME", "KIND", "CODECS", "REPLICAS", "MEMORY", "ENTRIES");
-            for (Sized sized : Sized.of(client, all)) {
+            for (SizedStructure sized : SizedStructure.of(client, all)) {
                 StructureInfo info = sized.info();
                 Map<String, Object> fields = fields(info);
                 sized.entries().ifPresent(entries -> fields.put("size", entries));

@@ -119,19 +119,19 @@ record Notation(String codec, List<String> components) {
         return bytes;
     }
 
-    Shown show(byte[] value) {
+    DisplayedValue show(byte[] value) {
         return show(value, Terminal::isProse);
     }
 
     /// Bytes appear as text only if that needs no escapes, so that it can be typed back.
-    Shown showKey(byte[] key) {
+    DisplayedValue showKey(byte[] key) {
         return show(key, text -> Terminal.quoted(text).strip().equals(text) && !text.startsWith("-"));
     }
 
     /// A text that begins with `0x` would be taken for other bytes.
-    private Shown show(byte[] bytes, Predicate<String> isReadable) {
+    private DisplayedValue show(byte[] bytes, Predicate<String> isReadable) {
         Object field = field(bytes);
-        return new Shown(field, () -> (isBytes() ? asText(bytes).filter(isReadable) : StoredText.of(codec, bytes, components))
+        return new DisplayedValue(field, () -> (isBytes() ? asText(bytes).filter(isReadable) : StoredText.of(codec, bytes, components))
                 .filter(text -> !text.isEmpty() && !text.startsWith(HEX)).orElseGet(field::toString));
     }
 

@@ -28,7 +28,7 @@ final class Priorities {
     static ExitStatus scan(Client io, Leasehold client, String name, Notation elements, Selection selection) {
         try (RemotePriorityQueue<byte[]> queue = client.priorityQueue(name, elements.raw()).open()) {
             List<Map.Entry<byte[], Long>> top = queue.top(Operation.BATCH_MAX);
-            Predicate<Shown> isWanted = selection.filter(io);
+            Predicate<DisplayedValue> isWanted = selection.filter(io);
             List<Map.Entry<byte[], Long>> wanted =
                     top.stream().filter(entry -> isWanted.test(elements.show(entry.getKey()))).limit(selection.limit()).toList();
             wanted.forEach(entry -> io.print(fields(entry, elements), 2));

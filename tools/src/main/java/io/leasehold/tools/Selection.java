@@ -23,7 +23,7 @@ final class Selection {
     }
 
     /// Bytes are matched by their digits in JSON, and if the pattern begins with `0x`.
-    Predicate<Shown> filter(Client io) {
+    Predicate<DisplayedValue> filter(Client io) {
         // Each part between two stars takes its first match for good, so that no pattern takes exponential time.
         String parts = TOKEN.matcher(glob).results().map(token -> switch (token.group()) {
             case "*" -> ")(?>.*?";

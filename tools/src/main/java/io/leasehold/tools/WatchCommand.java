@@ -76,7 +76,7 @@ final class WatchCommand implements Callable<Integer> {
         Preconditions.checkState(Client.isCache(info) || Backups.optionsOf(info).containsKey("events"),
                 "the %s has no events; only a new map can get them, by `put --events` or MapBuilder.events()", info);
         OpenMap open = OpenMap.of(client, info);
-        Predicate<Shown> isWanted = selection.filter(io);
+        Predicate<DisplayedValue> isWanted = selection.filter(io);
         // A slow reader holds up the subscription, which then tells what it has missed.
         BlockingQueue<Map<String, ?>> lines = new ArrayBlockingQueue<>(2);
         if (isLost) {

@@ -45,7 +45,7 @@ final class AlertRulesTest {
 
     @Test
     void theManualExplainsEachLimit() throws IOException {
-        assertThat(Files.readString(Path.of("../docs/OPERATIONS.md")))
+        assertThat(Files.readString(Path.of("../docs/operations/OPERATIONS.md")))
                 .contains(Stream.of(Limit.values()).map(limit -> "`" + limit.label() + "`").toList());
     }
 

@@ -14,7 +14,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
-import io.leasehold.tools.types.Sized;
+import io.leasehold.tools.types.SizedStructure;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -164,9 +164,9 @@ final class CommandsTest {
         client.workQueue("w", Codec.INT).open().close();
         client.counter("c").open().close();
         var all = client.list();
-        assertThat(Sized.of(client, all)).hasSize(5).noneMatch(one -> one.size().isEmpty());
+        assertThat(SizedStructure.of(client, all)).hasSize(5).noneMatch(one -> one.size().isEmpty());
         all.forEach(client::destroy);
-        assertThat(Sized.of(client, all)).allMatch(one -> one.size().isEmpty());
+        assertThat(SizedStructure.of(client, all)).allMatch(one -> one.size().isEmpty());
         assertThat(client.list()).isEmpty();
     }
 

@@ -28,7 +28,7 @@ final class FactorySettings {
         this.all = all;
         for (String name : all.keySet()) {
             if (name.startsWith(PREFIX) && !KNOWN.contains(name.substring(PREFIX.length()))) {
-                throw new CacheException("there is no setting '" + name + "'; see docs/SPRING.md");
+                throw new CacheException("there is no setting '" + name + "'; see docs/guide/SPRING.md");
             }
         }
     }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Hibernate's second-level cache and query cache on Leasehold. Once a commit has returned, no process reads the state before it.
 ///
-/// Set `hibernate.cache.region.factory_class=leasehold`, and `hibernate.leasehold.nodes`. `docs/SPRING.md` lists the other settings.
+/// Set `hibernate.cache.region.factory_class=leasehold`, and `hibernate.leasehold.nodes`. `docs/guide/SPRING.md` lists the other settings.
 public final class LeaseholdRegionFactory implements RegionFactory {
     private static final long serialVersionUID = 1;
     private static final String FORMAT = "hibernate/1";

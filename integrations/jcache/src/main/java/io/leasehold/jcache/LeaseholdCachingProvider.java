@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// The JCache (JSR-107) provider, which [javax.cache.Caching] finds on the class path. Thread-safe.
 ///
 /// A manager's URI is `leasehold://host:port`, or that of a properties file. The default one takes all settings from the resource
-/// `leasehold-jcache.properties`, the environment and system properties. `docs/JCACHE.md` lists the settings.
+/// `leasehold-jcache.properties`, the environment and system properties. `docs/guide/JCACHE.md` lists the settings.
 public final class LeaseholdCachingProvider implements CachingProvider {
     private record Scope(URI uri, ClassLoader loader) {
     }

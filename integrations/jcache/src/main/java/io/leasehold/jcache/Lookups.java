@@ -99,11 +99,13 @@ final class Lookups<K, V> {
         Map<K, byte[]> stored = readAll(encoded);
         Map<K, V> _ = new Load(Maps.filterKeys(encoded, key -> !stored.containsKey(key)), backend::loadAll, false).run();
         Collection<byte[]> present = Maps.filterKeys(encoded, stored::containsKey).values();
-        boolean _ = !replaces || listeners.announcing(present, () -> locks.holding(backend.isWriteThrough() ? present : List.of(), () -> {
-            backend.loadAll(stored.keySet()).forEach((key, value) -> reload(Objects.requireNonNull(encoded.get(key)),
-                    Objects.requireNonNull(stored.get(key)), values.encode(value)));
-            return true;
-        }));
+        if (replaces) {
+            listeners.announcing(present, () -> locks.holding(backend.isWriteThrough() ? present : List.of(), () -> {
+                backend.loadAll(stored.keySet()).forEach((key, value) -> reload(Objects.requireNonNull(encoded.get(key)),
+                        Objects.requireNonNull(stored.get(key)), values.encode(value)));
+                return true;
+            }));
+        }
     }
 
     /// A write or a removal since `stored` was read wins.
@@ -171,7 +173,9 @@ final class Lookups<K, V> {
             List<byte[]> claimed = missing.stream().filter(entries::isLoadClaimed).toList();
             mayHaveStored |= !claimed.isEmpty();
             // A writer that begins from now on keeps these values out of the cache. One that has begun must end first.
-            boolean _ = !backend.isWriteThrough() || locks.holding(claimed, () -> true);
+            if (backend.isWriteThrough()) {
+                locks.holding(claimed, () -> true);
+            }
             Set<K> wanted = Sets.newHashSet(missing.stream().map(key -> Objects.requireNonNull(keys.get(key))).iterator());
             missed.addAll(wanted);
             IdentityHashMap<byte[], byte[]> loaded = new IdentityHashMap<>();

@@ -99,7 +99,7 @@ final class Settings {
             if (name.startsWith(prefix)) {
                 String key = name.substring(prefix.length());
                 if (!KEY.matcher(key).matches()) {
-                    throw new CacheException("there is no setting '" + name + "'; see docs/JCACHE.md");
+                    throw new CacheException("there is no setting '" + name + "'; see docs/guide/JCACHE.md");
                 }
                 values.put(key, properties.getProperty(name).strip());
             }
@@ -114,7 +114,7 @@ final class Settings {
             if (name.startsWith(VARIABLE_PREFIX) && !value.isBlank()) {
                 String key = name.substring(VARIABLE_PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
                 if (!KEY.matcher(key).matches()) {
-                    throw new CacheException("the variable " + name + " names no setting; see docs/JCACHE.md");
+                    throw new CacheException("the variable " + name + " names no setting; see docs/guide/JCACHE.md");
                 }
                 values.put(key, value.strip());
             }

@@ -311,7 +311,7 @@ final class ProviderTest {
             assertThat(first.getBean(Library.class).find("Emma", 1)).isNotEqualTo(book);
         }
         String source = Files.readString(Path.of("src/test/java/io/leasehold/jcache/example/Library.java"));
-        assertThat(Files.readString(Path.of("../../docs/JCACHE.md"))).contains(source.substring(source.indexOf("@Service")));
+        assertThat(Files.readString(Path.of("../../docs/guide/JCACHE.md"))).contains(source.substring(source.indexOf("@Service")));
     }
 
     /// Has the length of each key, and refuses negative values and deletions.

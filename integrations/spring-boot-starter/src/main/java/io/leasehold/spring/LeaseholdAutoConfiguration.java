@@ -40,7 +40,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.serializer.support.SerializationDelegate;
 import org.springframework.util.ClassUtils;
 
-/// Provides a [Leasehold] client, and on it what the application's other dependencies call for. See `docs/SPRING.md`.
+/// Provides a [Leasehold] client, and on it what the application's other dependencies call for. See `docs/guide/SPRING.md`.
 @AutoConfiguration(beforeName = {"org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration",
     "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration", SessionsConfiguration.OF_BOOT_3, SessionsConfiguration.OF_BOOT_4,
     "org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration"})

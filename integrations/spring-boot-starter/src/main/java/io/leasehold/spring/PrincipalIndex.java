@@ -15,7 +15,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Lists the sessions of each principal, with their timeouts. A list may have sessions that are gone, and outlives all others. Thread-safe.
+/// Lists the sessions of each principal, with their timeouts. Thread-safe.
+///
+/// A list may name sessions that are gone. It expires only after each session that it names could have.
 ///
 /// A principal's first sessions are in one list under its name. Further ones go into a tree of lists, by the digits of a hash of their ids,
 /// so that no write grows with their number.

@@ -221,7 +221,7 @@ public final class Instance<S, O, R> {
         if (workers.isSerial() || usualNanos < PARALLEL_NANOS_MIN) {
             steps.forEach(run);
         } else {
-            Waves.of(steps, this::commute).forEach(wave -> workers.runAll(wave, run));
+            CommutingWaves.of(steps, this::commute).forEach(wave -> workers.runAll(wave, run));
         }
         if (steps.size() > 1) {
             changeNanos = usualNanos + (nanos.sum() / steps.size() - usualNanos) / AVERAGED_ENTRIES;

@@ -213,7 +213,11 @@ public final class Groups implements AutoCloseable {
 
     /// Has a replica take no messages, or take them again.
     public void mute(int group, boolean isMuted) {
-        boolean _ = isMuted ? muted.add(group) : muted.remove(group);
+        if (isMuted) {
+            muted.add(group);
+        } else {
+            muted.remove(group);
+        }
     }
 
     /// Has a replica write a snapshot soon.

@@ -66,7 +66,11 @@ final class MemberStreamsTest implements IncomingStreams.Service {
     @Override
     public CompletableFuture<byte[]> serveMember(byte[] request) {
         CompletableFuture<byte[]> response = new CompletableFuture<>();
-        boolean _ = Arrays.equals(request, HOLD) ? held.add(response) : response.complete(request);
+        if (Arrays.equals(request, HOLD)) {
+            held.add(response);
+        } else {
+            response.complete(request);
+        }
         return response;
     }
 

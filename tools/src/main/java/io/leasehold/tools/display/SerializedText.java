@@ -149,7 +149,13 @@ final class SerializedText {
             fields.add(field);
             if (field.type == 'L' || field.type == '[') {
                 // The name of the field's class follows, or a reference to it.
-                Object _ = !hasWrappedDescriptions ? value('L', depth) : from.readByte() == TC_STRING ? from.readUTF() : from.readInt();
+                if (!hasWrappedDescriptions) {
+                    value('L', depth);
+                } else if (from.readByte() == TC_STRING) {
+                    from.readUTF();
+                } else {
+                    from.readInt();
+                }
             }
         }
         Preconditions.checkArgument(in.readByte() == TC_ENDBLOCKDATA, "the class has an annotation");

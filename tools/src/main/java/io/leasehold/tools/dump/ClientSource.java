@@ -13,8 +13,8 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.backup.BackupClient;
+import io.leasehold.structures.internal.backup.CommandLock;
 import io.leasehold.structures.internal.backup.Spool;
-import io.leasehold.structures.internal.backup.Turn;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.tools.types.Contents;
@@ -46,7 +46,7 @@ public final class ClientSource implements Dumper.Source {
     private final InstantSource hostClock;
     private final Progress progress;
     private final List<String> names;
-    private final Turn turn;
+    private final CommandLock turn;
     private boolean isBesideRestore;
 
     /// @param names empty for all
@@ -59,10 +59,10 @@ public final class ClientSource implements Dumper.Source {
         turn = turnOf(client, () -> progress.warn("waits for a restore, or for another dump"), _ -> { });
     }
 
-    /// The turn that a restore has throughout, and a dump while it finds a structure. See [Turn] for the parameters.
-    static Turn turnOf(Leasehold client, Runnable onWait, Consumer<LeaseException> onLack) {
+    /// The turn that a restore has throughout, and a dump while it finds a structure. See [CommandLock] for the parameters.
+    static CommandLock turnOf(Leasehold client, Runnable onWait, Consumer<LeaseException> onLack) {
         RemoteLock lock = client.lock(ReservedNames.LIBRARY_PREFIX + "restore");
-        return new Turn(lock, lock::isHeldByCurrentThread, Contents.LOAD_TIMEOUT, onWait, onLack);
+        return new CommandLock(lock, lock::isHeldByCurrentThread, Contents.LOAD_TIMEOUT, onWait, onLack);
     }
 
     @Override

@@ -13,7 +13,7 @@ import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
-import io.leasehold.structures.internal.backup.Turn;
+import io.leasehold.structures.internal.backup.CommandLock;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
@@ -47,7 +47,7 @@ public final class Restorer {
     private final Progress progress;
     private final Optional<Integer> replicas;
     private final boolean replaces;
-    private final Turn turn;
+    private final CommandLock turn;
     private final List<Item> batch = new ArrayList<>();
     private final Set<Item.Structure> ofArenas = new HashSet<>();
     /// The names that were of volatile structures, and are of replicated ones now.

@@ -16,7 +16,7 @@ import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.structures.RemoteWorkQueue;
-import io.leasehold.tools.types.Sized;
+import io.leasehold.tools.types.SizedStructure;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -58,7 +58,7 @@ final class NodeView implements AutoCloseable {
     private final Leasehold client;
     private final InstantSource clock;
     private final Supplier<Result<Members.Member>> members;
-    private final Supplier<Result<Sized>> structures;
+    private final Supplier<Result<SizedStructure>> structures;
     private final Supplier<Result<Clients>> clients;
     private final Supplier<Map<Integer, Members.Health>> healths;
     private final Supplier<Result<Map.Entry<String, CacheStats>>> caches;
@@ -69,7 +69,7 @@ final class NodeView implements AutoCloseable {
     // Guarded by itself.
     private final EvictingQueue<Sample> history = EvictingQueue.create(SAMPLES);
     /// The list that no page has shown yet. Guarded by the memoizer of `structures`.
-    private @Nullable CompletableFuture<Result<Sized>> listing;
+    private @Nullable CompletableFuture<Result<SizedStructure>> listing;
     private Instant lastAwaited = Instant.EPOCH;
 
     /// @param failure empty if there is none
@@ -136,17 +136,18 @@ final class NodeView implements AutoCloseable {
         return members.get();
     }
 
-    Result<Sized> structures() {
+    Result<SizedStructure> structures() {
         return structures.get();
     }
 
-    private Result<Sized> awaitList() {
+    private Result<SizedStructure> awaitList() {
         if (listing != null && listing.isDone() && lastAwaited.plus(LIST_AGE_MAX).isBefore(clock.instant())) {
             listing = null;
         }
         lastAwaited = clock.instant();
-        CompletableFuture<Result<Sized>> asked = listing != null ? listing : CompletableFuture.supplyAsync(
-                () -> Result.of(() -> Sized.of(client, client.list().stream().limit(STRUCTURES_MAX).toList())), Thread::startVirtualThread);
+        CompletableFuture<Result<SizedStructure>> asked = listing != null ? listing : CompletableFuture.supplyAsync(
+                () -> Result.of(() -> SizedStructure.of(client, client.list().stream().limit(STRUCTURES_MAX).toList())),
+                        Thread::startVirtualThread);
         listing = null;
         try {
             return Uninterruptibles.getUninterruptibly(asked, LIST_WAIT);

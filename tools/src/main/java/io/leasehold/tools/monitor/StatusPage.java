@@ -16,7 +16,7 @@ import io.leasehold.structures.Members.Replica;
 import io.leasehold.tools.Quantity;
 import io.leasehold.tools.monitor.NodeView.Result;
 import io.leasehold.tools.monitor.NodeView.Sample;
-import io.leasehold.tools.types.Sized;
+import io.leasehold.tools.types.SizedStructure;
 import io.leasehold.tools.version.Version;
 import java.math.RoundingMode;
 import java.time.Duration;
@@ -153,7 +153,7 @@ final class StatusPage {
                 .max(Comparator.naturalOrder()).map(time -> String.format(Locale.ROOT, "%,.1f ms", time.toNanos() / 1e6)).orElse("");
     }
 
-    private void structures(Result<Sized> all) {
+    private void structures(Result<SizedStructure> all) {
         html.table("Structures", all.failure(), List.of("Name", "Kind", "Entries", "Details", "Replicas", "Memory"),
                 all.items().stream().map(one -> List.of(one.info().name(), one.info().type(),
                         one.entries().map(Quantity::count).orElse(""), details(one.size()),

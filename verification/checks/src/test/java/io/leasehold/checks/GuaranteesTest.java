@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Keeps the tables of `docs/VERIFICATION.md` true: the quick tier runs the methods that `guarantees.txt` names for each row.
+/// Keeps the tables of `docs/design/VERIFICATION.md` true: the quick tier runs the methods that `guarantees.txt` names for each row.
 final class GuaranteesTest {
     private static final Map<String, Runs> REMARKS = Map.of("long tier", Runs.LONG, "RDMA device", Runs.ON_DEVICE);
     private static final Pattern TABLE = Pattern.compile("\\| Guarantee \\| Tests? \\|\n.*\n((?:\\|.*\n)+)");
@@ -87,7 +87,7 @@ final class GuaranteesTest {
     void eachGuaranteeHasMethodsInTheQuickTier_orNeedsADevice() throws IOException {
         TestSources tests = new TestSources(Project.files(Project.ROOT, ".java").stream()
                 .filter(file -> !Project.ROOT.relativize(file).toString().contains("target/")).toList());
-        assertThat(faultsOf(Files.readString(Project.ROOT.resolve("docs/VERIFICATION.md")),
+        assertThat(faultsOf(Files.readString(Project.ROOT.resolve("docs/design/VERIFICATION.md")),
                 Files.readAllLines(Project.MODULE.resolve("guarantees.txt")), tests)).isEmpty();
     }
 

@@ -80,7 +80,7 @@ final class ReleasedApiTest {
         ApiComparison comparison = new ApiComparison(oldJars, newJars, packages, release.guardsInternals());
         assertThat(comparison.breaks()).isEmpty();
         // The overloads up to 0.4.0 are released, so all that can be done is to name them.
-        String named = release.isAtLeast(Release.V0_4_0) ? "" : Files.readString(Project.ROOT.resolve("docs/UPGRADING.md"));
+        String named = release.isAtLeast(Release.V0_4_0) ? "" : Files.readString(Project.ROOT.resolve("docs/operations/UPGRADING.md"));
         assertThat(comparison.overloads()).filteredOn(overload -> !named.contains("`" + overload + "`"))
                 .as("overloads that can make old source ambiguous; give them names of their own").isEmpty();
     }

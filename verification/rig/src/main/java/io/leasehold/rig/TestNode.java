@@ -228,7 +228,8 @@ public final class TestNode {
         if (cluster.isDurable()) {
             // The API has no way to give a node a wrong clock.
             InstantSource clock = () -> wallClock.instant();
-            durable = (DurableNode) Hidden.call("io.leasehold.replication.ReplicationNode", "start", options(), settings, directory(),
+            durable = (DurableNode) TestEntryPoints.call("io.leasehold.replication.ReplicationNode", "start", options(), settings,
+                    directory(),
                     members, clock, new SecureRandom(), cluster.timeouts);
             embedded = durable.node();
         } else {

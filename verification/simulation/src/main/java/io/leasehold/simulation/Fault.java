@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /// What can be wrong, and is found: each is one call in one method of the library that is left out. Those named P and a number are
-/// the published faults of RACE hashing, which `docs/DESIGN-STRUCTURES.md` calls R and that number.
+/// the published faults of RACE hashing, which `docs/design/DESIGN-STRUCTURES.md` calls R and that number.
 enum Fault {
     // ---- leases
     LEASES_OVERLAP(Scenario.EXCLUSIVE, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),

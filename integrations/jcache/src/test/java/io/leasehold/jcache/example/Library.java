@@ -5,7 +5,7 @@ import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.stereotype.Service;
 
-/// A Spring bean whose results all processes share. `docs/JCACHE.md` shows the settings that go with it.
+/// A Spring bean whose results all processes share. `docs/guide/JCACHE.md` shows the settings that go with it.
 @Service
 public class Library {
     public record Book(String title, int edition, UUID copy) {

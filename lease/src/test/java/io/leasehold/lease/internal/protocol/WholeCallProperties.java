@@ -29,7 +29,7 @@ final class WholeCallProperties {
         SplittableRandom random = new SplittableRandom(seed);
         byte[] response = new byte[Math.max(0, random.nextInt(4) * CallCodec.DATA_BYTES_MAX + random.nextInt(-1, 2))];
         random.nextBytes(response);
-        WholeCall call = new WholeCall("engine");
+        OneFrameCall call = new OneFrameCall("engine");
         ByteBuffer request = encoded(new Request(seed, "engine", 7, true, 2), new Data(seed, ByteBuffer.wrap(new byte[] {1, 2})));
         assertThat(call.tryRead(request)).isTrue();
         assertThat(List.of(call.allocation(), call.isUpdate(), request.getShort(), request.remaining()))
@@ -62,7 +62,7 @@ final class WholeCallProperties {
                 encoded(request, new CallFrame.Cancel(1)), encoded(request, request),
                 encoded(new Request(1, "engine", 7, true, 0), new Data(1, ByteBuffer.allocate(0))))) {
             int limit = frames.limit();
-            assertThat(new WholeCall("engine").tryRead(frames)).isFalse();
+            assertThat(new OneFrameCall("engine").tryRead(frames)).isFalse();
             assertThat(List.of(frames.position(), frames.limit())).containsExactly(3, limit);
         }
     }

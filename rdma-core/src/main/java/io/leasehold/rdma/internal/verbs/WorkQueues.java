@@ -26,8 +26,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /// device has been given is retired. Lest the last of that is carried out without a word, a *nudge* is posted behind it, once.
 ///
 /// **Answers that are missing.** On a link that loses packets Soft-RoCE now and then completes a READ or an atomic whose answer has
-/// not come, see `docs/rxe-lost-answers.md`. On that device the last 8 bytes of the place for the answer hold a mark until it comes;
-/// if the mark is still there, the queue pair breaks, and the request and those behind it complete with `RETRY_EXC_ERR`. READs of
+/// not come, see `test-cluster/rdma/rxe-lost-answers.md`. On that device the last 8 bytes of the place for the answer hold a mark until
+/// it comes; if the mark is still there, the queue pair breaks, and the request and those behind it complete with `RETRY_EXC_ERR`. READs of
 /// less than 8 bytes are not watched, and chains of raw addresses neither.
 final class WorkQueues {
     private static final WorkCompletionStatus[] STATUSES = WorkCompletionStatus.values();

@@ -134,7 +134,9 @@ final class StreamAttacks {
                     default -> {
                         byte[] raft = new Request(0, random.nextInt(3), new Request.Raft(random.nextInt(RAFT_METHODS), value())).encode();
                         byte[] message = i % 4 == 2 ? raft : damaged(raft);
-                        boolean _ = stream.offer(Bytes.concat(Ints.toByteArray(message.length), message)) && stream.isAnswered();
+                        if (stream.offer(Bytes.concat(Ints.toByteArray(message.length), message))) {
+                            stream.isAnswered();
+                        }
                         siege.tried(Attack.MEMBERS, false, () -> "");
                     }
                 }

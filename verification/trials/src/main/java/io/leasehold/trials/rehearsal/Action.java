@@ -58,17 +58,17 @@ enum Action {
     }
 
     /// What the manual allows it to do to the calls of an application.
-    Set<Harm> harms() {
+    Set<FailureExcuse> harms() {
         return switch (this) {
             case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE, KILL_CLIENT -> Set.of();
             case CLOSE_CLIENTS -> Set.of();
-            case RESTART, ROLL, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(Harm.ONE_NODE_AWAY);
-            case BURST, THROTTLE -> Set.of(Harm.SHORTAGE);
-            case FULL_NODE, CROWD -> Set.of(Harm.SHORTAGE, Harm.OUTAGE);
-            case REVOKE -> Set.of(Harm.REFUSAL, Harm.OUTAGE);
-            case DRAIN, DISCARD, REMOVE_MEMBER -> Set.of(Harm.OUTAGE, Harm.FEWER_MEMBERS);
+            case RESTART, ROLL, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(FailureExcuse.ONE_NODE_AWAY);
+            case BURST, THROTTLE -> Set.of(FailureExcuse.SHORTAGE);
+            case FULL_NODE, CROWD -> Set.of(FailureExcuse.SHORTAGE, FailureExcuse.OUTAGE);
+            case REVOKE -> Set.of(FailureExcuse.REFUSAL, FailureExcuse.OUTAGE);
+            case DRAIN, DISCARD, REMOVE_MEMBER -> Set.of(FailureExcuse.OUTAGE, FailureExcuse.FEWER_MEMBERS);
             case DUMP_AND_RESTORE, COPY_AND_RESTORE, CLONE, REWIND, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK, POWER_LOSS ->
-                Set.of(Harm.OUTAGE);
+                Set.of(FailureExcuse.OUTAGE);
         };
     }
 

@@ -22,11 +22,11 @@ import java.util.stream.Collectors;
 final class Application {
     private static final Duration CALM = Duration.ofMillis(400);
 
-    final List<Subject<?>> subjects;
+    final List<RehearsedStructure<?>> subjects;
     final Excuses excuses = new Excuses();
     private final Plan plan;
     private final Journal journal;
-    private final Set<Subject<?>> failed = ConcurrentHashMap.newKeySet();
+    private final Set<RehearsedStructure<?>> failed = ConcurrentHashMap.newKeySet();
     private volatile boolean isOver;
 
     Application(Plan plan, Journal journal) {
@@ -36,17 +36,19 @@ final class Application {
     }
 
     /// Makes structures with the plan's names and options, and empty models.
-    List<Subject<?>> makeSubjects() {
-        return plan.structures().stream().<Subject<?>>map(structure -> {
+    List<RehearsedStructure<?>> makeSubjects() {
+        return plan.structures().stream().<RehearsedStructure<?>>map(structure -> {
             RandomGenerator random = new SplittableRandom(structure.seed());
             // The torture follows a single group.
             boolean mayHavePartitions = structure.replicas() > 0 ? !plan.deployment().hasDisks() : plan.deployment().nodes() > 1;
-            Duration timeout = structure.kind() == Kind.LOCK ? Subject.PATIENT
-                    : Plan.pick(List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), Subject.PATIENT, Subject.PATIENT), random);
+            Duration timeout = structure.kind() == Kind.LOCK ? RehearsedStructure.PATIENT
+                    : Plan.pick(List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), RehearsedStructure.PATIENT,
+                            RehearsedStructure.PATIENT), random);
             // In a cluster it may have to destroy what is left, which the application's policy does not allow.
             boolean mayRecreate = !plan.deployment().isSecured() || plan.deployment().nodes() == 1;
             return structure.kind().create(
-                    new Subject.Setting(structure.name(), mayHavePartitions, mayRecreate, structure.replicas(), timeout, excuses, random));
+                    new RehearsedStructure.Setting(structure.name(), mayHavePartitions, mayRecreate, structure.replicas(), timeout, excuses,
+                            random));
         }).toList();
     }
 
@@ -56,11 +58,11 @@ final class Application {
         }
     }
 
-    private void startUsers(Subject<?> subject, List<Leasehold> clients, SplittableRandom random) {
+    private void startUsers(RehearsedStructure<?> subject, List<Leasehold> clients, SplittableRandom random) {
         // A replicated write costs milliseconds, and the operator needs the processors too.
         long paceNanos = Plan.pick(List.of(10_000_000L, 30_000_000L), random) * subjects.size() * (1 + 2L * subject.replicas);
         for (int number = 0; number < Math.min(Plan.USERS, subject.usersMax()); number++) {
-            Subject.User user = new Subject.User(number, clients.get(number % 2), number % 2 == 1, random.split());
+            RehearsedStructure.User user = new RehearsedStructure.User(number, clients.get(number % 2), number % 2 == 1, random.split());
             boolean opensOften = random.nextInt(5) == 0;
             String name = subject.name + ", user " + number;
             subject.threads.add((random.nextInt(3) == 0 ? Thread.ofVirtual() : Thread.ofPlatform().daemon()).name(name).start(
@@ -68,7 +70,7 @@ final class Application {
         }
     }
 
-    private void attempt(Subject<?> subject, String who, Runnable task) {
+    private void attempt(RehearsedStructure<?> subject, String who, Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | AssertionError | LinkageError e) {
@@ -79,7 +81,7 @@ final class Application {
 
     /// Waits until each structure has been used again, unless it may be lost.
     void awaitProgress() {
-        Map<Subject<?>, Long> before = Maps.toMap(subjects, subject -> subject.operations.sum());
+        Map<RehearsedStructure<?>, Long> before = Maps.toMap(subjects, subject -> subject.operations.sum());
         Uninterruptibles.sleepUninterruptibly(CALM);
         before.forEach((subject, count) -> Await.until(TestCluster.LONG, subject.name + " is used", () -> failed.contains(subject)
                 || subject.complaint != null || subject.operations.sum() > count || subject.mayBeLostInPart(Span.now())));
@@ -101,8 +103,8 @@ final class Application {
                 throw new AssertionError(user.getName() + " does not recover, at " + List.of(user.getStackTrace()));
             }
         }
-        Subject.User last = new Subject.User(Plan.USERS + 1, client, true, new SplittableRandom(plan.seed()));
-        for (Subject<?> subject : subjects) {
+        RehearsedStructure.User last = new RehearsedStructure.User(Plan.USERS + 1, client, true, new SplittableRandom(plan.seed()));
+        for (RehearsedStructure<?> subject : subjects) {
             AssertionError complaint = subject.complaint;
             if (complaint != null) {
                 journal.find(subject.name, Throwables.getStackTraceAsString(complaint));

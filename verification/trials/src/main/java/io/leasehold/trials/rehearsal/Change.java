@@ -46,7 +46,7 @@ final class Change {
         } catch (InDoubt e) {
             throw (LeaseException) Objects.requireNonNull(e.getCause());
         } catch (RuntimeException e) {
-            RuntimeException cause = Subject.unwrap(e);
+            RuntimeException cause = RehearsedStructure.unwrap(e);
             isRefused = cause instanceof LeaseException failure ? failure.effect() == LeaseException.Effect.NONE
                     : cause instanceof IllegalArgumentException;
             throw cause;

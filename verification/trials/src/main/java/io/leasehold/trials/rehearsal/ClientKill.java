@@ -33,14 +33,14 @@ final class ClientKill implements AutoCloseable {
     private static final int CALLS_MIN = 10;
 
     private final Leasehold observer;
-    private final Map<Kind, HistorySubject> subjects;
+    private final Map<Kind, RehearsedHistory> subjects;
     private final RemoteQueue<Long> jobs;
     private final Child child;
     private final Thread reader;
 
     private enum Holding { LOCK, DELIVERY, SESSION }
 
-    ClientKill(Site site, Leasehold observer, List<HistorySubject> recorded, long seed) throws IOException {
+    ClientKill(Site site, Leasehold observer, List<RehearsedHistory> recorded, long seed) throws IOException {
         this.observer = observer;
         subjects = Maps.uniqueIndex(recorded, subject -> subject.kind);
         int replicas = recorded.getFirst().replicas;
@@ -63,7 +63,7 @@ final class ClientKill implements AutoCloseable {
         Objects.requireNonNull(subjects.get(Kind.valueOf(parts.getFirst()))).history.add(CallState.parse(parts.getLast()));
     }
 
-    private static Stream<Operation> callsOf(HistorySubject subject) {
+    private static Stream<Operation> callsOf(RehearsedHistory subject) {
         return subject.history.operations().stream().filter(call -> call.client() == Plan.USERS);
     }
 
@@ -87,7 +87,7 @@ final class ClientKill implements AutoCloseable {
     void check() {
         awaitHoldings(List.of());
         jobs.close();
-        Subject.User user = new Subject.User(Plan.USERS + 1, observer, false, new SplittableRandom(0));
+        RehearsedStructure.User user = new RehearsedStructure.User(Plan.USERS + 1, observer, false, new SplittableRandom(0));
         subjects.values().stream().filter(one -> one.upheavals.isEmpty()).forEach(one -> new Worker<>(one, user).checkAll());
     }
 
@@ -105,7 +105,8 @@ final class ClientKill implements AutoCloseable {
             }
             // What has destroyed all other structures with as many replicas may have destroyed the job.
             case DELIVERY -> subjects.values().stream().anyMatch(subject -> subject.upheavals.isEmpty())
-                    && Optional.ofNullable(QueueSubject.interruptibly(() -> jobs.receive(Duration.ZERO))).map(Delivery::release).isEmpty();
+                    && Optional.ofNullable(RehearsedQueue.interruptibly(() ->
+                            jobs.receive(Duration.ZERO))).map(Delivery::release).isEmpty();
             case SESSION -> {
                 Session all = observer.session().cluster().successor(TestCluster.LONG);
                 yield all.nodes().stream().flatMap(node -> all.on(node).clients().sessions().stream())

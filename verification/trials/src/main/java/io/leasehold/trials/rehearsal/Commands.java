@@ -2,7 +2,7 @@ package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.rig.Hidden;
+import io.leasehold.rig.TestEntryPoints;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -31,7 +31,7 @@ record Commands(List<Object> options, Consumer<String> diary) {
                 .map(Object::toString).toArray(String[]::new);
         StringWriter errors = new StringWriter();
         Span span = new Span();
-        FutureTask<Integer> command = new FutureTask<>(() -> ((CommandLine) Hidden.call(MAIN, "commandLineFor", (Object) line))
+        FutureTask<Integer> command = new FutureTask<>(() -> ((CommandLine) TestEntryPoints.call(MAIN, "commandLineFor", (Object) line))
                 .setOut(new PrintWriter(new StringWriter())).setErr(new PrintWriter(errors)).execute(line));
         Thread thread = Thread.ofPlatform().daemon().name("command").start(command);
         Uninterruptibles.joinUninterruptibly(thread, patience);

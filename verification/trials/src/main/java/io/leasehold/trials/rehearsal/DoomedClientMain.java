@@ -33,12 +33,12 @@ final class DoomedClientMain {
         Thread.ofPlatform().daemon().start(() -> hold(client, ClientKill.openJobs(client, replicas)));
         TrialProcess.followParent(words -> {
             Kind kind = Kind.valueOf(words.getFirst());
-            HistorySubject subject = new HistorySubject(new Subject.Setting(Plan.RECORDED + kind, false, false, replicas,
+            RehearsedHistory subject = new RehearsedHistory(new RehearsedStructure.Setting(Plan.RECORDED + kind, false, false, replicas,
                     TestCluster.LONG, new Excuses(), random), kind, false);
-            Subject.User user = new Subject.User(Plan.USERS, client, false, random.split());
+            RehearsedStructure.User user = new RehearsedStructure.User(Plan.USERS, client, false, random.split());
             CallHistory history = new CallHistory(Span::now, state -> TrialProcess.tellParent(kind.name() + " " + state.line()));
             Thread.ofPlatform().daemon().start(() -> {
-                for (HistorySubject.Target target = subject.open(user); HOLDS.join();) {
+                for (RehearsedHistory.Target target = subject.open(user); HOLDS.join();) {
                     subject.call(history, target, user);
                 }
             });
@@ -49,7 +49,7 @@ final class DoomedClientMain {
     private static void hold(Leasehold client, RemoteQueue<Long> jobs) {
         RemoteLock lock = null;
         for (Delivery<Long> job = null; ; Site.pass(Duration.ofMillis(100))) {
-            job = job != null && job.renew() ? job : QueueSubject.interruptibly(() -> jobs.receive(TestCluster.LONG));
+            job = job != null && job.renew() ? job : RehearsedQueue.interruptibly(() -> jobs.receive(TestCluster.LONG));
             if (lock == null || !lock.isHeldByCurrentThread()) {
                 lock = client.lockBuilder(ClientKill.LOCK).timeout(TestCluster.LONG).open();
                 lock.lock();

@@ -20,13 +20,13 @@ final class Excuses {
 
     private final List<Excuse> all = new CopyOnWriteArrayList<>();
 
-    private record Excuse(Harm harm, Span span) {
+    private record Excuse(FailureExcuse harm, Span span) {
     }
 
     /// Holds until [#endAll].
-    synchronized void begin(Harm harm) {
-        boolean isSecond = harm == Harm.ONE_NODE_AWAY && covers(harm, Span.now());
-        all.add(new Excuse(isSecond ? Harm.OUTAGE : harm, new Span()));
+    synchronized void begin(FailureExcuse harm) {
+        boolean isSecond = harm == FailureExcuse.ONE_NODE_AWAY && covers(harm, Span.now());
+        all.add(new Excuse(isSecond ? FailureExcuse.OUTAGE : harm, new Span()));
     }
 
     void endAll() {
@@ -34,13 +34,13 @@ final class Excuses {
     }
 
     /// Whether nothing but one such harm may have met a call from `begin`, and that has begun after `settled`.
-    boolean isOnly(Harm harm, long begin, long settled) {
+    boolean isOnly(FailureExcuse harm, long begin, long settled) {
         List<Excuse> met = since(begin).toList();
         return met.size() == 1 && met.getFirst().harm == harm && met.getFirst().span.begin > settled;
     }
 
     /// Whether that harm may have met a call which has run from `begin` until now.
-    boolean covers(Harm harm, long begin) {
+    boolean covers(FailureExcuse harm, long begin) {
         return since(begin).anyMatch(excuse -> excuse.harm == harm);
     }
 
@@ -55,17 +55,19 @@ final class Excuses {
     /// Returns whether the failure says that the handle is of no further use, and throws it unless the schedule explains it.
     ///
     /// @param opened when the handle was opened
-    boolean judge(Subject<?> subject, RuntimeException failure, long opened, Span call) {
+    boolean judge(RehearsedStructure<?> subject, RuntimeException failure, long opened, Span call) {
         long begin = call.begin;
-        boolean hasUsedUpShortTimeout = subject.timeout.compareTo(Subject.PATIENT) < 0 && call.end() - begin >= subject.timeout.toNanos();
+        boolean hasUsedUpShortTimeout = subject.timeout.compareTo(RehearsedStructure.PATIENT) < 0
+                && call.end() - begin >= subject.timeout.toNanos();
         boolean isExcused = switch (failure) {
             case NoSuchNameException _, NodeRestartedException _ -> subject.mayBeGone(opened, begin);
-            case AccessDeniedException _ -> covers(Harm.REFUSAL, begin);
-            case CapacityException _ -> (subject.isCapped && subject instanceof JobSubject) || covers(Harm.SHORTAGE, begin);
+            case AccessDeniedException _ -> covers(FailureExcuse.REFUSAL, begin);
+            case CapacityException _ -> (subject.isCapped && subject instanceof RehearsedWorkQueue)
+                    || covers(FailureExcuse.SHORTAGE, begin);
             case LeaseExpiredException _ -> subject.mayBeAway(begin);
             case NodeUnavailableException _, OutcomeUnknownException _, LeaseConflictException _ ->
                 subject.mayBeAway(begin) || hasUsedUpShortTimeout;
-            case IllegalArgumentException _ -> !subject.upheavals.isEmpty() && covers(Harm.FEWER_MEMBERS, begin)
+            case IllegalArgumentException _ -> !subject.upheavals.isEmpty() && covers(FailureExcuse.FEWER_MEMBERS, begin)
                     && failure.toString().contains("'" + subject.name + "' needs " + subject.replicas + " durable nodes");
             default -> false;
         };

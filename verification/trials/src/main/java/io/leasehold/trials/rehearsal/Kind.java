@@ -14,15 +14,15 @@ enum Kind {
         return this != CACHE && this != ARENA;
     }
 
-    Subject<?> create(Subject.Setting setting) {
-        return setting.name().startsWith(Plan.RECORDED) ? new HistorySubject(setting, this, false) : switch (this) {
-            case MAP -> setting.random().nextInt(3) == 0 ? new ExpirySubject(setting) : new MapSubject(setting, this);
-            case CACHE, SORTED_MAP -> new MapSubject(setting, this);
-            case QUEUE -> setting.random().nextInt(5) == 0 ? new IdleQueueSubject(setting) : new QueueSubject(setting);
-            case WORK_QUEUE -> new JobSubject(setting);
-            case COUNTER -> new HistorySubject(setting, this, setting.random().nextInt(3) == 0);
-            case LOCK -> new LockSubject(setting);
-            case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new CellSubject(setting, this);
+    RehearsedStructure<?> create(RehearsedStructure.Setting setting) {
+        return setting.name().startsWith(Plan.RECORDED) ? new RehearsedHistory(setting, this, false) : switch (this) {
+            case MAP -> setting.random().nextInt(3) == 0 ? new RehearsedExpiry(setting) : new RehearsedMap(setting, this);
+            case CACHE, SORTED_MAP -> new RehearsedMap(setting, this);
+            case QUEUE -> setting.random().nextInt(5) == 0 ? new RehearsedIdleQueue(setting) : new RehearsedQueue(setting);
+            case WORK_QUEUE -> new RehearsedWorkQueue(setting);
+            case COUNTER -> new RehearsedHistory(setting, this, setting.random().nextInt(3) == 0);
+            case LOCK -> new RehearsedLock(setting);
+            case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new RehearsedCells(setting, this);
         };
     }
 

@@ -23,15 +23,15 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// One user's handle of a [MapSubject], and its calls. For one thread.
+/// One user's handle of a [RehearsedMap], and its calls. For one thread.
 final class MapUse<V> implements AutoCloseable {
     /// The last keys may have a time to live that ends during the run.
-    private static final int LASTING_KEYS = MapSubject.KEYS - 2;
+    private static final int LASTING_KEYS = RehearsedMap.KEYS - 2;
 
-    private final MapSubject subject;
+    private final RehearsedMap subject;
     private final Values values;
-    private final Subject.User user;
-    private final Releases<V> release;
+    private final RehearsedStructure.User user;
+    private final ValueVersions<V> release;
     private final long lagNanos;
     private final ConcurrentMap<Integer, V> map;
     private final @Nullable RemoteCache<Integer, V> cache;
@@ -39,7 +39,7 @@ final class MapUse<V> implements AutoCloseable {
     private final RandomGenerator random;
     private boolean isListening;
 
-    MapUse(MapSubject subject, Subject.User user, Releases<V> release, Duration lag, ConcurrentMap<Integer, V> map,
+    MapUse(RehearsedMap subject, RehearsedStructure.User user, ValueVersions<V> release, Duration lag, ConcurrentMap<Integer, V> map,
             @Nullable RemoteCache<Integer, V> cache, Runnable closer) {
         this.subject = subject;
         this.user = user;
@@ -53,7 +53,7 @@ final class MapUse<V> implements AutoCloseable {
     }
 
     void use() {
-        int key = random.nextInt(user.chance(2) ? 3 : MapSubject.KEYS);
+        int key = random.nextInt(user.chance(2) ? 3 : RehearsedMap.KEYS);
         int draw = random.nextInt(100);
         if (draw < 30) {
             read(key, () -> map.get(key));
@@ -146,13 +146,13 @@ final class MapUse<V> implements AutoCloseable {
     }
 
     private List<Integer> keysFrom(int key) {
-        return IntStream.range(key, Math.min(key + 4, MapSubject.KEYS)).boxed().toList();
+        return IntStream.range(key, Math.min(key + 4, RehearsedMap.KEYS)).boxed().toList();
     }
 
     private void inBulk(int key) {
         List<Integer> some = keysFrom(key);
         switch (random.nextInt(6)) {
-            case 0 -> subject.register.write(user.number(), versions(IntStream.range(0, MapSubject.KEYS).boxed().toList(), () -> 0))
+            case 0 -> subject.register.write(user.number(), versions(IntStream.range(0, RehearsedMap.KEYS).boxed().toList(), () -> 0))
                     .run(user.chance(2) ? map::clear : map.values()::clear);
             case 1 -> subject.register.write(user.number(), versions(some, () -> 0)).run(() -> map.keySet().removeIf(some::contains));
             case 2, 3 -> {
@@ -173,7 +173,7 @@ final class MapUse<V> implements AutoCloseable {
             all.put(key, value);
             LockSupport.parkNanos(pauseNanos);
         });
-        Sets.union(all.keySet(), Set.copyOf(IntStream.range(0, MapSubject.KEYS).boxed().toList()))
+        Sets.union(all.keySet(), Set.copyOf(IntStream.range(0, RehearsedMap.KEYS).boxed().toList()))
                 .forEach(key -> check(key, all.get(key), begin, null));
     }
 
@@ -193,7 +193,8 @@ final class MapUse<V> implements AutoCloseable {
             case 4 -> subject.register.write(user.number(), versions(keysFrom(key), () -> 0)).run(() -> hashed.removeAll(keysFrom(key)));
             case 5 -> {
                 if (subject.hasEvents && subject.replicas == 0 && user.chance(20)) {
-                    Subject.expectRefusal(() -> hashed.put(key, release.of(values.text(key, version, Subject.TOO_LONG), null)));
+                    RehearsedStructure.expectRefusal(() ->
+                            hashed.put(key, release.of(values.text(key, version, RehearsedStructure.TOO_LONG), null)));
                 }
             }
             case 6 -> {
@@ -201,7 +202,7 @@ final class MapUse<V> implements AutoCloseable {
                 subject.register.write(user.number(), all).run(() -> hashed.computeAll(all.keySet(),
                         (one, previous) -> release.of(values.text(one, Objects.requireNonNull(all.get(one)), 10), previous)));
             }
-            case 7 -> inBatch(hashed.batch(), key, (key + 1) % MapSubject.KEYS, version);
+            case 7 -> inBatch(hashed.batch(), key, (key + 1) % RehearsedMap.KEYS, version);
             default -> {
                 Map<Integer, V> found = hashed.getAll(keysFrom(key));
                 keysFrom(key).forEach(one -> check(one, found.get(one), begin, null));
@@ -230,12 +231,12 @@ final class MapUse<V> implements AutoCloseable {
                     subject.register.load(user.number(), key, version);
                     LockSupport.parkNanos(pauseNanos);
                     if (fails) {
-                        throw new Subject.CallbackFailure();
+                        throw new RehearsedStructure.CallbackFailure();
                     }
-                    return isTooLong ? release.of(values.text(key, version, Subject.TOO_LONG), null) : value(key, version, null);
+                    return isTooLong ? release.of(values.text(key, version, RehearsedStructure.TOO_LONG), null) : value(key, version, null);
                 });
             } catch (LeaseException e) {
-                if (subject.excuses.covers(Harm.REFUSAL, begin)) {
+                if (subject.excuses.covers(FailureExcuse.REFUSAL, begin)) {
                     throw e;
                 }
                 throw new AssertionError("a read with a loader has failed", e);

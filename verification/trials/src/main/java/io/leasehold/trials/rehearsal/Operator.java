@@ -37,7 +37,7 @@ final class Operator implements Environment {
     private final Plan plan;
     private final Site site;
     private final Application application;
-    private final List<Subject<?>> subjects;
+    private final List<RehearsedStructure<?>> subjects;
     private final Upheavals upheavals;
     private final Journal journal;
     private final Repairs repairs;
@@ -71,8 +71,8 @@ final class Operator implements Environment {
     @Override
     public void begin() throws IOException {
         repairs.mend();
-        List<HistorySubject> recorded =
-                subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(HistorySubject.class::cast).toList();
+        List<RehearsedHistory> recorded =
+                subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(RehearsedHistory.class::cast).toList();
         if (!recorded.isEmpty() && plan.scenes().stream().flatMap(List::stream).anyMatch(step -> step.action() == Action.KILL_CLIENT)) {
             clientKill = new ClientKill(site, repairs.observer, recorded, plan.seed());
         }
@@ -120,7 +120,7 @@ final class Operator implements Environment {
     public void carryOut(Plan.Step step) throws IOException, InterruptedException {
         RandomGenerator random = new SplittableRandom(step.seed());
         TestNode node = Plan.pick(site.nodes, random);
-        Subject<?> subject = Plan.pick(subjects, random);
+        RehearsedStructure<?> subject = Plan.pick(subjects, random);
         // Most faults are shorter than the timeouts of sessions and handles.
         Duration time = Duration.ofMillis(random.nextInt(random.nextInt(4) == 0 ? 7000 : 1500));
         pass(Duration.ofMillis(random.nextInt(200)));
@@ -136,8 +136,8 @@ final class Operator implements Environment {
             case DUMP_AND_RESTORE -> dumpAndRestore(random, time);
             case COPY_AND_RESTORE -> copyAndRestore(time);
             case CLONE -> new Staging(site, repairs.observer, upheavals, journal).rehearse(random, time);
-            case REWIND -> new Returns(site, repairs.observer, upheavals, journal).rewind(random, time);
-            case ROLL -> new Returns(site, repairs.observer, upheavals, journal).roll(random);
+            case REWIND -> new MemberReturns(site, repairs.observer, upheavals, journal).rewind(random, time);
+            case ROLL -> new MemberReturns(site, repairs.observer, upheavals, journal).roll(random);
             case DESTROY -> destroy(subject);
             case CONFIGURE -> configure(subject, random);
             case INSPECT -> inspect(subject, random);
@@ -197,7 +197,7 @@ final class Operator implements Environment {
         }
     }
 
-    private void inspect(Subject<?> subject, RandomGenerator random) {
+    private void inspect(RehearsedStructure<?> subject, RandomGenerator random) {
         String own = Neighbours.PREFIX + files.incrementAndGet();
         List<List<String>> reads = List.of(List.of("ls"), List.of("status"), List.of("clients"), List.of("info"),
                 List.of("info", subject.name), List.of("scan", subject.name), List.of("get", subject.name, "1"),
@@ -208,9 +208,9 @@ final class Operator implements Environment {
         int _ = site.commands.runUntil(Duration.ofMillis(500), site.cluster.addresses(), "watch", subject.name);
     }
 
-    private void configure(Subject<?> subject, RandomGenerator random) {
+    private void configure(RehearsedStructure<?> subject, RandomGenerator random) {
         subject.isCapped = true;
-        site.run("configure", subject.name, subject instanceof MapSubject ? "--maximum-size" : "--capacity", random.nextInt(1, 5000));
+        site.run("configure", subject.name, subject instanceof RehearsedMap ? "--maximum-size" : "--capacity", random.nextInt(1, 5000));
     }
 
     private void stop(List<TestNode> some, boolean isAbrupt, Duration time) {
@@ -254,7 +254,7 @@ final class Operator implements Environment {
         }
         pass(time.dividedBy(3));
         // A structure that did not exist is not in the dump, and stays.
-        Set<Subject<?>> missed = subjects.stream().filter(subject -> subject.upheavals.stream()
+        Set<RehearsedStructure<?>> missed = subjects.stream().filter(subject -> subject.upheavals.stream()
                 .anyMatch(upheaval -> upheaval.span.begin < source.end())).collect(Collectors.toSet());
         Upheaval _ = upheavals.begin("a restore of what may not be in the dump", source, missed::contains);
         Upheaval restore = upheavals.begin("a restore", source, subject -> !missed.contains(subject));
@@ -282,8 +282,8 @@ final class Operator implements Environment {
         restore.complete();
     }
 
-    private void destroy(Subject<?> subject) {
-        if (!(subject instanceof LockSubject)) {
+    private void destroy(RehearsedStructure<?> subject) {
+        if (!(subject instanceof RehearsedLock)) {
             Upheaval destruction = upheavals.begin("a destroy", null, subject::equals);
             if (site.run("destroy", subject.name) == 0) {
                 destruction.complete();
@@ -297,9 +297,10 @@ final class Operator implements Environment {
         Path root = Files.createDirectory(site.root.resolve("other-" + files.incrementAndGet()));
         try (Site theirs = new Site(site.deployment, root, journal::note)) {
             theirs.cluster.node(node.number()).moveTo(node.port());
-            List<Subject<?>> twins = application.makeSubjects();
+            List<RehearsedStructure<?>> twins = application.makeSubjects();
             new Repairs(theirs, new Upheavals(twins), journal).mend();
-            Subject.User owner = new Subject.User(0, theirs.connect(Credentials.APPLICATION), false, new SplittableRandom(0));
+            RehearsedStructure.User owner = new RehearsedStructure.User(0, theirs.connect(Credentials.APPLICATION), false,
+                    new SplittableRandom(0));
             twins.forEach(twin -> new Worker<>(twin, owner).checkAll());
             node.heal();
             pass(time.plusSeconds(1));

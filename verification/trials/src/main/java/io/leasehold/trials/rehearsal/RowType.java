@@ -32,7 +32,7 @@ public final class RowType implements ObjectType<long[], RowType.Access, Long> {
 
     @Override
     public long[] create() {
-        return new long[CellSubject.CELLS];
+        return new long[RehearsedCells.CELLS];
     }
 
     @Override

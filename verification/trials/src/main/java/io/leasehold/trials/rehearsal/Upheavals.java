@@ -5,8 +5,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Tells the models what the schedule destroys. Thread-safe.
-record Upheavals(List<Subject<?>> subjects) {
-    Upheaval begin(String cause, @Nullable Span source, Predicate<Subject<?>> isAffected) {
+record Upheavals(List<RehearsedStructure<?>> subjects) {
+    Upheaval begin(String cause, @Nullable Span source, Predicate<RehearsedStructure<?>> isAffected) {
         Upheaval upheaval = new Upheaval(cause, source);
         subjects.stream().filter(isAffected).forEach(subject -> subject.upheavals.add(upheaval));
         return upheaval;

@@ -9,16 +9,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Makes one user's calls of a [Subject], and opens and closes its handles. For one thread.
+/// Makes one user's calls of a [RehearsedStructure], and opens and closes its handles. For one thread.
 final class Worker<H extends AutoCloseable> {
     private static final long RETRY_NANOS = 20_000_000;
 
-    private final Subject<H> subject;
-    private final Subject.User user;
+    private final RehearsedStructure<H> subject;
+    private final RehearsedStructure.User user;
     private @Nullable H handle;
     private long opened;
 
-    Worker(Subject<H> subject, Subject.User user) {
+    Worker(RehearsedStructure<H> subject, RehearsedStructure.User user) {
         this.subject = subject;
         this.user = user;
     }
@@ -39,7 +39,7 @@ final class Worker<H extends AutoCloseable> {
                 subject.operations.increment();
                 isDone = isLast;
                 LockSupport.parkNanos(isOver.getAsBoolean() ? 0 : user.random().nextLong(paceNanos));
-            } catch (InterruptedException | Subject.CallbackFailure _) {
+            } catch (InterruptedException | RehearsedStructure.CallbackFailure _) {
                 // The next call begins afresh.
             } catch (RuntimeException e) {
                 boolean isGone = !(e instanceof CancellationException && Thread.interrupted()) && judge(e, begin);
@@ -97,7 +97,7 @@ final class Worker<H extends AutoCloseable> {
 
     private boolean judge(RuntimeException failure, long begin) {
         subject.lastFailure = failure;
-        return subject.excuses.judge(subject, Subject.unwrap(failure), opened, new Span(begin, Span.now()));
+        return subject.excuses.judge(subject, RehearsedStructure.unwrap(failure), opened, new Span(begin, Span.now()));
     }
 
     private void destroy() {

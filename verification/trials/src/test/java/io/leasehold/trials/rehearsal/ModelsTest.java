@@ -35,7 +35,7 @@ final class ModelsTest {
     private final Excuses excuses = new Excuses();
     private final List<Upheaval> upheavals = new ArrayList<>();
     private final Register register = new Register(upheavals);
-    private final Parcels parcels = new Parcels(upheavals);
+    private final QueueModel parcels = new QueueModel(upheavals);
 
     private void put(long value) {
         register.write(0, Map.of(0, value)).run(() -> { });
@@ -62,11 +62,11 @@ final class ModelsTest {
         return upheavals.getLast();
     }
 
-    private Subject.Setting setting(int replicas, Duration timeout) {
-        return new Subject.Setting("c", false, false, replicas, timeout, excuses, new SplittableRandom(0));
+    private RehearsedStructure.Setting setting(int replicas, Duration timeout) {
+        return new RehearsedStructure.Setting("c", false, false, replicas, timeout, excuses, new SplittableRandom(0));
     }
 
-    private List<RuntimeException> excused(Subject<?> subject, long opened, long begin) {
+    private List<RuntimeException> excused(RehearsedStructure<?> subject, long opened, long begin) {
         return failures.stream().filter(one -> catchThrowable(() -> excuses.judge(subject, one, opened, new Span(begin, begin))) == null)
                 .toList();
     }
@@ -121,7 +121,7 @@ final class ModelsTest {
 
     @Test
     void aDestroyedStructureMayLackMembersForItsReplicas_onlyWhileOneIsTakenOut() {
-        Subject<?> subject = Kind.COUNTER.create(setting(2, Subject.PATIENT));
+        RehearsedStructure<?> subject = Kind.COUNTER.create(setting(2, RehearsedStructure.PATIENT));
         RuntimeException refusal = new IllegalArgumentException("'c' needs 2 durable nodes, and the cluster has 1");
         subject.upheavals.add(shake(null));
         Action.DESTROY.harms().forEach(excuses::begin);
@@ -138,9 +138,9 @@ final class ModelsTest {
     @ParameterizedTest
     @EnumSource
     void anExcuseLastsOnlyAsLongAsItsFault(Kind kind) {
-        Subject<?> subject = kind.create(setting(kind.needsReplicas() ? 3 : 0, Duration.ofSeconds(1)));
+        RehearsedStructure<?> subject = kind.create(setting(kind.needsReplicas() ? 3 : 0, Duration.ofSeconds(1)));
         assertThat(excused(subject, 0, Span.now())).isEmpty();
-        EnumSet.allOf(Harm.class).forEach(excuses::begin);
+        EnumSet.allOf(FailureExcuse.class).forEach(excuses::begin);
         subject.upheavals.add(shake(null));
         assertThat(excused(subject, 0, Span.now())).isEqualTo(failures);
 
@@ -159,22 +159,22 @@ final class ModelsTest {
     @ParameterizedTest
     @EnumSource(names = {"QUEUE", "WORK_QUEUE"})
     void oneAbsentNodeExcusesNoCallOfThreeReplicas(Kind kind) {
-        excuses.begin(Harm.ONE_NODE_AWAY);
-        assertThat(excused(kind.create(setting(3, Subject.PATIENT)), 0, Span.now())).isEmpty();
-        assertThat(excused(kind.create(setting(2, Subject.PATIENT)), 0, Span.now())).contains(unavailable);
+        excuses.begin(FailureExcuse.ONE_NODE_AWAY);
+        assertThat(excused(kind.create(setting(3, RehearsedStructure.PATIENT)), 0, Span.now())).isEmpty();
+        assertThat(excused(kind.create(setting(2, RehearsedStructure.PATIENT)), 0, Span.now())).contains(unavailable);
     }
 
     @ParameterizedTest
     @CsvSource({"MAP, PUT, not linearizable", "QUEUE, ENQUEUE, empty", "COUNTER, FETCH_AND_ADD, not linearizable"})
     void aHistoryOutlastsADestroyAndCallsInDoubt_butNotOneLostWrite(Kind kind, Operation.Kind write, String finding) {
-        HistorySubject subject = new HistorySubject(setting(0, TestCluster.LONG), kind, false);
+        RehearsedHistory subject = new RehearsedHistory(setting(0, TestCluster.LONG), kind, false);
         try (Leasehold client = Leasehold.embedded()) {
-            Subject.User user = new Subject.User(0, client, false, new SplittableRandom(0));
+            RehearsedStructure.User user = new RehearsedStructure.User(0, client, false, new SplittableRandom(0));
             subject.history.call(0, write, "old", subject.open(user).calls());
             subject.upheavals.add(shake(null));
             assertThat(client.destroy(subject.name)).isTrue();
             upheavals.getLast().complete();
-            HistorySubject.Target target = subject.open(user);
+            RehearsedHistory.Target target = subject.open(user);
             for (int i = 0; i < 100; i++) {
                 String key = "doubtful " + i;
                 assertThatThrownBy(() -> subject.history.call(0, write, key, call -> {

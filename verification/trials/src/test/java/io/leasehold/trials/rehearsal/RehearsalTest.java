@@ -3,7 +3,7 @@ package io.leasehold.trials.rehearsal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
-import io.leasehold.rig.Hidden;
+import io.leasehold.rig.TestEntryPoints;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.client.type.StructureType;
 import java.io.IOException;
@@ -63,7 +63,7 @@ final class RehearsalTest {
         for (String generator : List.of("Operator", "Repairs", "Site")) {
             sources.append(Files.readString(Path.of("src/main/java/io/leasehold/trials/rehearsal", generator + ".java")));
         }
-        CommandLine all = (CommandLine) Hidden.call(Commands.MAIN, "commandLineFor", (Object) new String[] {"help"});
+        CommandLine all = (CommandLine) TestEntryPoints.call(Commands.MAIN, "commandLineFor", (Object) new String[] {"help"});
         // The shell runs the other commands, and the rest need no running node.
         Set<String> others = Set.of("shell", "demo", "probe", "policy", "completion", "help");
         assertThat(Sets.difference(all.getSubcommands().keySet(), others)).contains("drain", "watch")

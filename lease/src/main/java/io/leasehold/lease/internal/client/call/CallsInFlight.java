@@ -120,7 +120,9 @@ final class CallsInFlight {
         try {
             hasReceived = failure == null && pipe.receive(receiver);
             // A queue pair has credits to return.
-            boolean _ = hasReceived && pipe.isQueuePair() && pipe.send(outbox);
+            if (hasReceived && pipe.isQueuePair()) {
+                pipe.send(outbox);
+            }
         } catch (IOException | MalformedMessageException | RuntimeException | Error e) {
             fail(e);
         }

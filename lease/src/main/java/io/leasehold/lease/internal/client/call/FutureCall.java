@@ -47,7 +47,11 @@ final class FutureCall extends ClientCall {
     @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
     void complete(@Nullable ByteBuffer result, @Nullable RuntimeException failure) {
         callbacks.add(() -> {
-            boolean _ = result != null ? future.complete(result.array()) : future.completeExceptionally(failure);
+            if (result != null) {
+                future.complete(result.array());
+            } else {
+                future.completeExceptionally(failure);
+            }
         });
         callbacks.runApart();
     }

@@ -13,7 +13,7 @@ import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
-import io.leasehold.lease.internal.resident.Renewing;
+import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.SpareArray;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Leads the calls of a session to its node. Thread-safe.
 ///
 /// Those of the engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader here.
-/// A [renewal][Renewing] that would meet other calls takes a third.
+/// A [renewal][RenewalMark] that would meet other calls takes a third.
 public final class SessionCalls {
     private final Connector connector;
     private final SessionState state;
@@ -88,7 +88,7 @@ public final class SessionCalls {
     /// A short call passes a long one in the outbox, but not what lies in the buffers of the sockets. A queue pair has only a few messages
     /// in flight.
     private CallClient providers() {
-        return Renewing.isCurrentThread() && !providers.isIdle() && connector.hasStreams() && connector.isOffered(Feature.RENEWALS)
+        return RenewalMark.isCurrentThread() && !providers.isIdle() && connector.hasStreams() && connector.isOffered(Feature.RENEWALS)
                 ? renewals : providers;
     }
 
@@ -208,7 +208,7 @@ public final class SessionCalls {
 
         /// A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
         private boolean takesEnginesStream(ByteBuffer request) {
-            return hasStream && request.limit() <= REQUEST_BYTES_MAX && !Threads.isVital() && !Renewing.isCurrentThread();
+            return hasStream && request.limit() <= REQUEST_BYTES_MAX && !Threads.isVital() && !RenewalMark.isCurrentThread();
         }
 
         @Override

@@ -304,7 +304,7 @@ public final class ControlChannel {
 
     private void begin(List<ControlCall> calls) {
         // The roster is polled in the background, and is no part of any operation.
-        exchanges.add(calls.size() == 1 && Informant.asks(calls.getFirst().request()) ? 0 : 1);
+        exchanges.add(calls.size() == 1 && QueriedNode.asks(calls.getFirst().request()) ? 0 : 1);
         for (ControlCall call : calls) {
             state.holdings().sending(call.request());
         }

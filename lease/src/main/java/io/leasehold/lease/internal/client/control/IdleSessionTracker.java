@@ -125,7 +125,7 @@ public final class IdleSessionTracker {
 
     /// Notes a request before the channel checks that the session is open.
     void sending(Request request) {
-        if (isKept || request instanceof Beat || request instanceof PollNotices || Informant.asks(request)) {
+        if (isKept || request instanceof Beat || request instanceof PollNotices || QueriedNode.asks(request)) {
             return;
         }
         lock.lock();

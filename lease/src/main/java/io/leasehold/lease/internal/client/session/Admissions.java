@@ -24,7 +24,7 @@ import java.util.function.IntPredicate;
 final class Admissions {
     private static final System.Logger LOG = System.getLogger(Admissions.class.getName());
 
-    private final Allegiance allegiance;
+    private final ClusterBinding allegiance;
     private final KnownMembers members;
     private final RosterChanges changes;
     private final Function<EndpointAddress, SessionLife> probe;
@@ -32,7 +32,7 @@ final class Admissions {
     private final Consumer<String> notes;
     private final Map<EndpointAddress, Standing> seen = new LinkedHashMap<>();
 
-    Admissions(Allegiance allegiance, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, boolean readmits,
+    Admissions(ClusterBinding allegiance, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, boolean readmits,
             Consumer<String> notes) {
         this.allegiance = allegiance;
         members = allegiance.members();
@@ -71,7 +71,7 @@ final class Admissions {
 
     private Optional<Standing> examine(EndpointAddress address) {
         return visit(address, core -> {
-            Allegiance.Verdict _ = allegiance.learnFrom(core);
+            ClusterBinding.Verdict _ = allegiance.learnFrom(core);
             return RosterChanges.standingOf(core);
         });
     }

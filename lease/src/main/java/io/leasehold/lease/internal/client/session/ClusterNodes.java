@@ -6,9 +6,9 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.control.IdleSessionTracker;
 import io.leasehold.lease.internal.client.control.SessionTimer;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.protocol.Feature;
@@ -51,7 +51,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     private static final System.Logger LOG = System.getLogger(ClusterNodes.class.getName());
 
     private final KnownMembers.Seeds seeds;
-    private final Allegiance allegiance;
+    private final ClusterBinding allegiance;
     private final KnownMembers members;
     private final Introductions introductions;
     private final RdmaDevice device;
@@ -83,11 +83,12 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         this(seeds, allegianceOf(seeds, device, options, ids), device, ownsDevice, options, ids);
     }
 
-    private static Allegiance allegianceOf(KnownMembers.Seeds seeds, RdmaDevice device, SessionOptions options, Supplier<UUID> ids) {
-        return new Allegiance(new KnownMembers(seeds, options.device().provider()), new Enquirer(device, options, ids, SystemClock.NANOS));
+    private static ClusterBinding allegianceOf(KnownMembers.Seeds seeds, RdmaDevice device, SessionOptions options, Supplier<UUID> ids) {
+        return new ClusterBinding(new KnownMembers(seeds, options.device().provider()),
+                new SessionlessQueries(device, options, ids, SystemClock.NANOS));
     }
 
-    private ClusterNodes(KnownMembers.Seeds seeds, Allegiance allegiance, RdmaDevice device, boolean ownsDevice, SessionOptions options,
+    private ClusterNodes(KnownMembers.Seeds seeds, ClusterBinding allegiance, RdmaDevice device, boolean ownsDevice, SessionOptions options,
             Supplier<UUID> ids) {
         this.seeds = seeds;
         this.allegiance = allegiance;
@@ -150,7 +151,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         SessionCore core = own.first();
         List<ClusterMember> seed = List.of(new ClusterMember(0, core.state().node(), 0, 0, false));
         KnownMembers.Seeds seeds = new KnownMembers.Seeds(() -> seed, true, idleTimeout);
-        Allegiance allegiance = own.allegiance().orElseGet(() -> allegianceOf(seeds, device, options, ids));
+        ClusterBinding allegiance = own.allegiance().orElseGet(() -> allegianceOf(seeds, device, options, ids));
         ClusterNodes all = new ClusterNodes(seeds, allegiance, device, false, options, ids);
         all.borrowed = own;
         all.lives.set(core.node(), own);

@@ -1,6 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
-import io.leasehold.lease.internal.client.control.Enquirer;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
@@ -30,16 +30,16 @@ final class Election {
     /// How long the rest may take once most have responded.
     private static final Duration GRACE = Duration.ofMillis(200);
 
-    private final Enquirer enquirer;
+    private final SessionlessQueries enquirer;
     private final Set<EndpointAddress> responders;
     private final Map<EndpointAddress, Standing> votes = new LinkedHashMap<>();
 
     /// @param known a node that has been asked already
     /// @param suffice whether the election can do without the nodes that have not responded yet; an earlier release gives an empty vote
-    Election(Enquirer enquirer, List<EndpointAddress> voters, Map<EndpointAddress, Standing> known,
+    Election(SessionlessQueries enquirer, List<EndpointAddress> voters, Map<EndpointAddress, Standing> known,
             Predicate<Collection<Optional<Standing>>> suffice) {
         this.enquirer = enquirer;
-        Map<EndpointAddress, Optional<Standing>> responses = Canvass.of(voters.stream().filter(at -> !known.containsKey(at)).toList(),
+        Map<EndpointAddress, Optional<Standing>> responses = ParallelQuery.of(voters.stream().filter(at -> !known.containsKey(at)).toList(),
                 this::ask, suffice, GRACE);
         responders = responses.keySet();
         votes.putAll(known);
@@ -123,7 +123,7 @@ final class Election {
         List<Standing> blank = votes.values().stream()
                 .filter(standing -> standing.cluster() == 0 && !standing.isDurable() && standing.mayBeNamed(name)).toList();
         List<Listing> roster = blank.isEmpty() ? List.of() : itsRoster.get();
-        return Canvass.of(blank, standing -> Optional.of(standing).filter(one -> one.node() < durableBelow
+        return ParallelQuery.of(blank, standing -> Optional.of(standing).filter(one -> one.node() < durableBelow
                 || roster.stream().anyMatch(listing -> listing.node() == one.node() && isMember(listing, id, one.epoch()))),
                 _ -> false, Duration.ZERO).keySet();
     }

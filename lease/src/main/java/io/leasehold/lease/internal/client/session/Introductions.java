@@ -31,7 +31,7 @@ final class Introductions {
     private static final System.Logger LOG = System.getLogger(Introductions.class.getName());
 
     private final SessionNodes origin;
-    private final Allegiance allegiance;
+    private final ClusterBinding allegiance;
     private final IntToLongFunction epochAt;
     private final ReentrantLock surveying = new ReentrantLock();
     private volatile Findings findings = new Findings(Map.of(), Map.of(), List.of(), List.of());
@@ -44,7 +44,7 @@ final class Introductions {
     }
 
     /// @param epochAt of the latest session at a node, or 0; it asks nobody
-    Introductions(SessionNodes origin, Allegiance allegiance, IntToLongFunction epochAt) {
+    Introductions(SessionNodes origin, ClusterBinding allegiance, IntToLongFunction epochAt) {
         this.origin = origin;
         this.allegiance = allegiance;
         this.epochAt = epochAt;
@@ -78,7 +78,7 @@ final class Introductions {
     private void survey() {
         List<Integer> asked = askedNodes();
         SessionNodes now = origin.successor(0);
-        Map<Integer, Response> responses = new TreeMap<>(Canvass.of(asked.stream().filter(now::seemsWell).toList(),
+        Map<Integer, Response> responses = new TreeMap<>(ParallelQuery.of(asked.stream().filter(now::seemsWell).toList(),
                 node -> ask(now, node), some -> 2 * some.size() >= asked.size(), GRACE));
         PeerSurvey survey = new PeerSurvey(allegiance.members(), allegiance.enquirer(), responses);
         Optional<String> objection = survey.objection();

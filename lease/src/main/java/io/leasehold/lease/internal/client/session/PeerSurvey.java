@@ -1,7 +1,7 @@
 package io.leasehold.lease.internal.client.session;
 
-import io.leasehold.lease.internal.client.control.Enquirer;
-import io.leasehold.lease.internal.client.control.Informant;
+import io.leasehold.lease.internal.client.control.QueriedNode;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
@@ -14,11 +14,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// What the nodes that have responded to a session know of each other, and whether that makes them one cluster.
-record PeerSurvey(KnownMembers members, Enquirer enquirer, Map<Integer, Response> responses) {
+record PeerSurvey(KnownMembers members, SessionlessQueries enquirer, Map<Integer, Response> responses) {
     /// @param address at which other clients would find the node
     record Response(long epoch, String address, PeerPage page, List<Listing> provisional) {
         static Response of(SessionCore core) {
-            Optional<Standing> standing = Optional.of(core).filter(node -> node.offers(Feature.STANDING)).map(Informant::standing);
+            Optional<Standing> standing = Optional.of(core).filter(node -> node.offers(Feature.STANDING)).map(QueriedNode::standing);
             String address = standing.map(stated -> Admissions.addressOf(stated, core.address()))
                     .orElseGet(() -> Listing.addressOf(core.address()));
             // A node of an earlier release may have any name, and leads to its cluster only once a command has listed it.
@@ -27,7 +27,7 @@ record PeerSurvey(KnownMembers members, Enquirer enquirer, Map<Integer, Response
             return new Response(core.epoch(), address, page, core.provisionalRoster(page));
         }
 
-        /// Whether the roster itself has the node, which [Allegiance] has then checked.
+        /// Whether the roster itself has the node, which [ClusterBinding] has then checked.
         boolean isListed() {
             return page.hasPeers() && provisional.isEmpty();
         }
@@ -54,7 +54,7 @@ record PeerSurvey(KnownMembers members, Enquirer enquirer, Map<Integer, Response
 
     private Optional<Standing> standingAt(String address) {
         return enquirer.ask(members.parse(address),
-                node -> Optional.of(node).filter(_ -> node.offers(Feature.STANDING)).map(Informant::standing));
+                node -> Optional.of(node).filter(_ -> node.offers(Feature.STANDING)).map(QueriedNode::standing));
     }
 
     private Stream<Listing> known() {

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 ///
 /// @param at an open session at a member
 /// @param learn merges the roster of a session's node, or throws [NodeUnavailableException] if that is a stranger
-record RosterChanges(Allegiance allegiance, IntFunction<SessionCore> at, Consumer<SessionCore> learn) {
+record RosterChanges(ClusterBinding allegiance, IntFunction<SessionCore> at, Consumer<SessionCore> learn) {
     private static final System.Logger LOG = System.getLogger(RosterChanges.class.getName());
 
     private KnownMembers members() {
@@ -163,7 +163,9 @@ record RosterChanges(Allegiance allegiance, IntFunction<SessionCore> at, Consume
     private record Leaving(RosterChanges changes, Listing listing, boolean mayCancel) implements Roster.Departure {
         @Override
         public void cancel() {
-            boolean _ = mayCancel && change(true, listing.address(), false);
+            if (mayCancel) {
+                change(true, listing.address(), false);
+            }
         }
 
         @Override

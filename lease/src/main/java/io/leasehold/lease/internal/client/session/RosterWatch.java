@@ -2,7 +2,7 @@ package io.leasehold.lease.internal.client.session;
 
 import com.google.common.collect.Iterables;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.lease.internal.client.control.Enquirer;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
@@ -23,7 +23,8 @@ import java.util.function.Supplier;
 /// @param standing of the node itself
 /// @param roster of the node itself, or its provisional one
 /// @param learn gives the node another's roster
-public record RosterWatch(Enquirer enquirer, Supplier<Standing> standing, Supplier<List<Listing>> roster, Consumer<List<Listing>> learn) {
+public record RosterWatch(SessionlessQueries enquirer, Supplier<Standing> standing, Supplier<List<Listing>> roster,
+        Consumer<List<Listing>> learn) {
     /// How long a member may take, and the pause before the next.
     public static final Duration PERIOD = Duration.ofSeconds(1);
 

@@ -1,6 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
-import io.leasehold.lease.internal.client.control.Informant;
+import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.rdma.EndpointAddress;
 
 /// Where a session finds its node. Thread-safe.
@@ -15,10 +15,10 @@ public interface Route {
     /// Sees each new session before anybody uses it.
     ///
     /// @throws io.leasehold.lease.NodeUnavailableException if the route has led to a node that must be taken for down
-    default void admit(Informant node) {
+    default void admit(QueriedNode node) {
     }
 
     /// As [#admit], and after it, if the client had lost this very run of the node. The cluster may have gone on without it meanwhile.
-    default void readmit(Informant node, int number) {
+    default void readmit(QueriedNode node, int number) {
     }
 }

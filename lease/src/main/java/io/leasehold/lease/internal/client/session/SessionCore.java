@@ -19,7 +19,7 @@ import io.leasehold.lease.internal.client.control.ControlChannel;
 import io.leasehold.lease.internal.client.control.Departures;
 import io.leasehold.lease.internal.client.control.HeapNotices;
 import io.leasehold.lease.internal.client.control.HeartbeatPace;
-import io.leasehold.lease.internal.client.control.Informant;
+import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionActivity;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
@@ -71,7 +71,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The parts of one session at one node, its signs of life and its end. [SessionLife] decides what follows a failure.
-public final class SessionCore implements Informant, Recovery.Owner {
+public final class SessionCore implements QueriedNode, Recovery.Owner {
     private static final System.Logger LOG = System.getLogger(SessionCore.class.getName());
     private static final String ACCESS = "one-sided access";
     private static final int CLOCK_EXCHANGES = 8;

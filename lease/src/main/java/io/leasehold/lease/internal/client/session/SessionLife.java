@@ -4,10 +4,10 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.ClusterMember;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
-import io.leasehold.lease.internal.client.control.Enquirer;
 import io.leasehold.lease.internal.client.control.Fence;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.client.control.SessionState.End;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
@@ -105,7 +105,7 @@ public final class SessionLife {
             Supplier<UUID> ids) {
         List<ClusterMember> seed = List.of(new ClusterMember(0, node, 0, 0, false));
         KnownMembers members = new KnownMembers(new KnownMembers.Seeds(() -> seed, true, Duration.ZERO), options.device().provider());
-        Allegiance allegiance = new Allegiance(members, new Enquirer(device, options, ids, SystemClock.NANOS));
+        ClusterBinding allegiance = new ClusterBinding(members, new SessionlessQueries(device, options, ids, SystemClock.NANOS));
         SessionLife life = new SessionLife(device, ownsDevice, allegiance.guarding(() -> node), options, ids, Kind.KEPT);
         members.met(node, life.first().node());
         members.onDiscard(life::endIfAt);
@@ -113,8 +113,8 @@ public final class SessionLife {
     }
 
     /// Empty if the session takes any node that it finds.
-    Optional<Allegiance> allegiance() {
-        return address instanceof Allegiance.Guarded guarded ? Optional.of(guarded.allegiance()) : Optional.empty();
+    Optional<ClusterBinding> allegiance() {
+        return address instanceof ClusterBinding.Guarded guarded ? Optional.of(guarded.allegiance()) : Optional.empty();
     }
 
     /// Whether the node is one of a cluster's members, or has been. It asks the node unless it knows that.

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 ///
 /// @param probe connects a session of its own to an address
 /// @param reconnect waits for a session with a node that is known to run
-record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance allegiance, Function<EndpointAddress, SessionLife> probe,
+record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding allegiance, Function<EndpointAddress, SessionLife> probe,
         IntConsumer reconnect, Introductions introductions) implements Roster {
     private static final System.Logger LOG = System.getLogger(SessionRoster.class.getName());
 
@@ -122,7 +122,7 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance all
         }
         if (missing > 0) {
             int needed = missing;
-            Map<Integer, Integer> _ = Canvass.of(registrars.stream().filter(node -> !open.contains(node) && seemsWell(node)).toList(),
+            Map<Integer, Integer> _ = ParallelQuery.of(registrars.stream().filter(node -> !open.contains(node) && seemsWell(node)).toList(),
                     node -> Optional.of(node).filter(this::isWitness), responses -> responses.size() >= needed, Duration.ZERO);
         }
     }
@@ -149,8 +149,8 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, Allegiance all
     }
 
     /// Merges a node's roster. A node without an id may have joined another cluster since the session began, which then ends.
-    Allegiance.Verdict learnFrom(SessionCore core) {
-        Allegiance.Verdict verdict = allegiance.learnFrom(core);
+    ClusterBinding.Verdict learnFrom(SessionCore core) {
+        ClusterBinding.Verdict verdict = allegiance.learnFrom(core);
         verdict.objection().ifPresent(objection -> {
             core.end(SessionState.End.UNREACHABLE, objection, null);
             throw NodeUnavailableException.of(objection, null);

@@ -4,7 +4,7 @@ import io.leasehold.lease.internal.call.Outbox;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
-import io.leasehold.lease.internal.protocol.WholeCall;
+import io.leasehold.lease.internal.protocol.OneFrameCall;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import java.nio.ByteBuffer;
 
@@ -41,7 +41,7 @@ final class LongResponses {
 
     /// Takes over the response that the engine has just written, unless that is short.
     @SuppressWarnings("ByteBufferBackingArray") // The buffers of calls are no slices.
-    boolean tryTake(WholeCall call) {
+    boolean tryTake(OneFrameCall call) {
         int lengthBytes = out.bytes().position() - call.payloadStart();
         if (lengthBytes <= CallCodec.DATA_BYTES_MAX) {
             return false;

@@ -8,7 +8,7 @@ import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.protocol.CallCodec;
 import io.leasehold.lease.internal.protocol.CallFrame;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
-import io.leasehold.lease.internal.protocol.WholeCall;
+import io.leasehold.lease.internal.protocol.OneFrameCall;
 import io.leasehold.lease.internal.resident.NoInline;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.signals.LimitUsage;
@@ -50,7 +50,7 @@ final class ServedStream implements ServedConnection {
     private final SessionPermits permits;
     private final CallDispatcher dispatcher;
     /// `null` unless the stream is for the engine.
-    private final @Nullable WholeCall engineCall;
+    private final @Nullable OneFrameCall engineCall;
     private final LongSupplier clock;
     private final Charge buffers;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -80,7 +80,7 @@ final class ServedStream implements ServedConnection {
         this.clock = clock;
         frames = new FrameStream(stream, permits.payer()::mayBuffer);
         longResponses = new LongResponses(frames.out(), permits.payer().budget());
-        engineCall = engine == null ? null : new WholeCall(engine);
+        engineCall = engine == null ? null : new OneFrameCall(engine);
         buffers = permits.payer().charge(Purpose.CALLS, "");
         dispatcher = dispatchers.apply(this);
     }
@@ -159,7 +159,7 @@ final class ServedStream implements ServedConnection {
 
     /// Returns false, and takes nothing, unless the next frames are a whole call for which the session has a permit.
     private boolean serveInPlace() {
-        WholeCall call = Objects.requireNonNull(engineCall);
+        OneFrameCall call = Objects.requireNonNull(engineCall);
         ByteBuffer bytes = frames.in().bytes();
         int start = bytes.position();
         int limit = bytes.limit();
@@ -176,12 +176,12 @@ final class ServedStream implements ServedConnection {
         return isTaken;
     }
 
-    private boolean mustWait(WholeCall call, ByteBuffer request, long heldNanos) {
+    private boolean mustWait(OneFrameCall call, ByteBuffer request, long heldNanos) {
         return call.isUpdate() && permits.mustWait(call.allocation(), request, heldNanos, onChange);
     }
 
     /// Returns false if the session lacks its permit.
-    private boolean respond(WholeCall call, ByteBuffer request) {
+    private boolean respond(OneFrameCall call, ByteBuffer request) {
         call.beginResponse(frames.out());
         if (!permits.serve(call.allocation(), request, call.isUpdate(), frames.out())) {
             call.discardResponse(frames.out());
@@ -194,7 +194,7 @@ final class ServedStream implements ServedConnection {
     }
 
     private boolean tryServeHeld(ByteBuffer request, long heldNanos) throws MalformedMessageException {
-        WholeCall call = Objects.requireNonNull(engineCall);
+        OneFrameCall call = Objects.requireNonNull(engineCall);
         Verify.verify(call.tryRead(request));
         if (mustWait(call, request, heldNanos)) {
             return false;

@@ -49,8 +49,11 @@ final class CardAtomics implements Atomics, AutoCloseable {
         lock.lock();
         try {
             MemoryRegion piece = pieceWith(offset);
-            long _ = piece != null ? loopBack.fetchAndAdd(piece, offset % PIECE_BYTES, addend)
-                    : loopBack.fetchAndAdd(memory.asSlice(offset, Long.BYTES), addend);
+            if (piece != null) {
+                loopBack.fetchAndAdd(piece, offset % PIECE_BYTES, addend);
+            } else {
+                loopBack.fetchAndAdd(memory.asSlice(offset, Long.BYTES), addend);
+            }
         } finally {
             lock.unlock();
         }

@@ -17,7 +17,7 @@ public final class LeaseShard {
     public final LeaseRegister leases;
     public final LeaseDemands demands;
     public final LeaseCommit commit;
-    public final Releases releases;
+    public final PendingReleases releases;
     public final NodeActivity activity;
     public final ReplyEncoder replies = new ReplyEncoder();
     private final TimerQueue<Runnable> timerQueue;
@@ -40,7 +40,7 @@ public final class LeaseShard {
         leases = new LeaseRegister(options, new LeaseIds(device.thread(), threads), nodeLeases, owner);
         demands = new LeaseDemands(options, leases, activity, timerQueue);
         commit = new LeaseCommit(options, leases, demands, activity, device, new Leftovers(timerQueue, options.clock()));
-        releases = new Releases(leases);
+        releases = new PendingReleases(leases);
     }
 
     /// Queues what is due for the next commit.

@@ -1,8 +1,6 @@
 package io.leasehold.structures.internal.client.handle;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.lease.CapacityException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.lease.internal.resident.ResidentCaller;
@@ -165,7 +163,7 @@ public final class CallLink {
     /// Has the node run the operations of a [#newRequest], after [#isReady].
     ///
     /// @return the results; `null` if the operations had no effect, and the caller has to run them
-    /// @throws OutcomeUnknownException if they may have taken effect; any other failure is one of [Obstacles], or an outage
+    /// @throws OutcomeUnknownException if they may have taken effect; any other failure is one of [BlockedCallRetry], or an outage
     public @Nullable ByteBuffer call(ByteBuffer request, boolean isUpdate) {
         return route == null ? null : route.call(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY, isRequired);
     }

@@ -9,7 +9,7 @@ import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
-import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -174,7 +174,7 @@ final class CallRoute {
 
     private @Nullable ByteBuffer resultsOf(ByteBuffer response, ByteBuffer request, byte type, boolean waitsForMemory) {
         return isDone(response) ? response.position(1)
-                : new Obstacles(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
+                : new BlockedCallRetry(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
     }
 
     /// See [CallLink#sendAhead].
@@ -290,7 +290,7 @@ final class CallRoute {
     private static ByteBuffer turnedAway(ByteBuffer request, CapacityException refusal) {
         GrowingBuffer response = new GrowingBuffer(0);
         // There may never be room for a long request.
-        Declines.write(new Declined(request.limit() > ResidentCaller.REQUEST_BYTES_MAX ? Declined.Reason.UNABLE : Declined.Reason.BUSY,
+        DeclineCodec.write(new Declined(request.limit() > ResidentCaller.REQUEST_BYTES_MAX ? Declined.Reason.UNABLE : Declined.Reason.BUSY,
                 String.valueOf(refusal.getMessage())), response);
         return response.bytes().flip();
     }

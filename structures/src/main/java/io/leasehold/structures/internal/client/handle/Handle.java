@@ -189,7 +189,7 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
             return apply(first, argument, step);
         } catch (LeaseException e) {
             AtomicReference<@Nullable HeapAttachment<E>> used = new AtomicReference<>(first);
-            Refusals refusals = new Refusals(retry.pacing().clock());
+            FullNodeWait refusals = new FullNodeWait(retry.pacing().clock());
             return Retry.<T>after(e, retry.start(),
                     (failure, deadline) -> !refusals.isFinal(failure) && retries(failure, deadline, used.getAndSet(null), waits), () -> {
                 refusals.noteAttempt();

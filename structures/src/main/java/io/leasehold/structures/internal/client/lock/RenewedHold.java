@@ -2,7 +2,7 @@ package io.leasehold.structures.internal.client.lock;
 
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.internal.resident.Renewing;
+import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.async.HoldTimer;
@@ -106,7 +106,7 @@ final class RenewedHold implements Hold {
         }
         RetryDeadline deadline = deadline(termNanos);
         try {
-            if (Renewing.run(() -> claim.renew(deadline))) {
+            if (RenewalMark.run(() -> claim.renew(deadline))) {
                 confirm(deadline.startNanos());
             } else {
                 signalLoss();

@@ -1,7 +1,7 @@
 package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.internal.client.handle.EngineRunner;
-import io.leasehold.structures.internal.client.handle.Pinned;
+import io.leasehold.structures.internal.client.handle.PinnedStructure;
 import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.ArrayDeque;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// last is returned once, one that comes or goes meanwhile at most once. Holds no lease between steps. A page takes one call, or
 /// three one-sided round trips. For one thread.
 public final class QueueIterator<E> implements QueueStore.Cursor<E> {
-    private final Pinned<QueueEngine<E>> queue;
+    private final PinnedStructure<QueueEngine<E>> queue;
     private final boolean withClaimed;
     private final ArrayDeque<QueuePage.Waiting<E>> ahead = new ArrayDeque<>();
     private long nextSegment;
@@ -22,7 +22,7 @@ public final class QueueIterator<E> implements QueueStore.Cursor<E> {
 
     public QueueIterator(EngineRunner<QueueEngine<E>> calls, boolean withClaimed) {
         this.withClaimed = withClaimed;
-        queue = new Pinned<>(calls);
+        queue = new PinnedStructure<>(calls);
     }
 
     @Override

@@ -18,7 +18,7 @@ import io.leasehold.structures.internal.client.handle.AttachmentFactory;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
-import io.leasehold.structures.internal.client.handle.Recreating;
+import io.leasehold.structures.internal.client.handle.RecreatingCalls;
 import io.leasehold.structures.internal.client.handle.Replaceable;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
@@ -61,7 +61,7 @@ public record Heaps(Opener opener) {
         TimeLimit timeout = settings.timeout();
         return onHeap(wanted, timeout, use, heap -> opener.shares().of(List.of(heap, wanted, settings, options), wanted.name(), () -> {
             Handle<E> first = attach(wanted, timeout, use, heap);
-            return use.store.apply(!settings.recreates() ? first : new Recreating<>(new Replaceable<>(first, (gone, cause) -> {
+            return use.store.apply(!settings.recreates() ? first : new RecreatingCalls<>(new Replaceable<>(first, (gone, cause) -> {
                 Heaps home = again(wanted.name(), timeout);
                 home.discard(wanted.name(), timeout, gone.heapName(), cause);
                 Handle<E> next = home.onHeapAgain(wanted, timeout, use, found -> home.attach(wanted, timeout, use, found));

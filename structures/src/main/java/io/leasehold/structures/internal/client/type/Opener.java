@@ -82,7 +82,11 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
         try {
-            Object _ = kind == AccessPolicy.Kind.HEAP ? now.openHeap(name) : now.open(name);
+            if (kind == AccessPolicy.Kind.HEAP) {
+                now.openHeap(name);
+            } else {
+                now.open(name);
+            }
             return true;
         } catch (NoSuchNameException _) {
             return false;

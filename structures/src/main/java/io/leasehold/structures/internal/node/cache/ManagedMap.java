@@ -126,7 +126,9 @@ public final class ManagedMap {
         BlockBuffer stored = find(true);
         if (stored != null) {
             map.copyFound(stored.expiry());
-            boolean _ = (map.hasMemory() && tryChange(true)) || remove(hash, ChangeEvent.Type.EVICTED);
+            if (!map.hasMemory() || !tryChange(true)) {
+                remove(hash, ChangeEvent.Type.EVICTED);
+            }
         }
     }
 

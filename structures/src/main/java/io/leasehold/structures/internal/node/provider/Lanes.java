@@ -8,7 +8,7 @@ import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
-import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -59,7 +59,7 @@ final class Lanes {
             response.room(length).put(kept != null ? kept : lane.response, 0, length);
         } else if (lane == null && !mayWrite) {
             // A reader gets no lane, so it cannot use up what the node keeps for writers.
-            Declines.write(refusal(), response);
+            DeclineCodec.write(refusal(), response);
         } else {
             if (lane == null) {
                 lane = new Lane();
@@ -71,7 +71,7 @@ final class Lanes {
             if (mayWrite) {
                 structure.serve(request, true, caller, response);
             } else {
-                Declines.write(refusal(), response);
+                DeclineCodec.write(refusal(), response);
             }
             keep(lane, number, response.bytes(), start);
         }

@@ -10,7 +10,7 @@ import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.node.map.ResidentDirectory;
-import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -37,7 +37,7 @@ record ResidentRoot(ResidentMemory memory) {
             byte[] root = read();
             response.room(1 + root.length).put(StructureCalls.DONE).put(root);
         } catch (Declined e) {
-            Declines.write(e, response);
+            DeclineCodec.write(e, response);
         } catch (IllegalArgumentException | BufferUnderflowException _) {
             response.room(1).put(StructureCalls.DECLINED);
         }
@@ -57,7 +57,9 @@ record ResidentRoot(ResidentMemory memory) {
             case StructureCalls.MAP -> createMap(creation.get(), image(creation, MapRoot.HEADER_BYTES));
             case StructureCalls.QUEUE -> createQueue(image(creation, QueueShape.ROOT_BYTES));
             case StructureCalls.COUNTER -> {
-                boolean _ = isFree(CounterRoot.BYTES) && memory.compareAndSet(memory.root(), 0, CounterRoot.FORMAT);
+                if (isFree(CounterRoot.BYTES)) {
+                    memory.compareAndSet(memory.root(), 0, CounterRoot.FORMAT);
+                }
             }
             case StructureCalls.UPGRADE_MAP -> {
                 boolean _ = memory.compareAndSet(memory.root(), MapRoot.MAGIC, MapRoot.UPGRADED_MAGIC);

@@ -5,7 +5,7 @@ import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
-import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -40,7 +40,7 @@ final class ServedClient implements Resident.Client {
         if (isClosed && response.bytes().get(responseAt) == StructureCalls.DECLINED) {
             // The next call finds out whether a seal, a destroy or the policy has come in between.
             response.bytes().position(responseAt);
-            Declines.write(Declined.busy("the node has ended the call"), response);
+            DeclineCodec.write(Declined.busy("the node has ended the call"), response);
         }
     }
 

@@ -13,7 +13,7 @@ import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.queue.QueueService;
 import io.leasehold.structures.internal.node.work.WorkService;
-import io.leasehold.structures.internal.protocol.call.Declines;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
@@ -133,7 +133,7 @@ final class ServedStructure implements Resident {
     void serve(ByteBuffer operations, boolean mayWrite, Payer caller, GrowingBuffer response) {
         // Any operation may return what a long one has stored, so the client has to take its earlier responses first.
         if (longestBytes > LONG_BYTES && operations.remaining() <= LONG_BYTES && caller.bufferedBytes() > 0 && !caller.mayBuffer(0)) {
-            Declines.write(Declined.busy("the client has yet to take its earlier responses"), response);
+            DeclineCodec.write(Declined.busy("the client has yet to take its earlier responses"), response);
             return;
         }
         int start = response.bytes().position();
@@ -145,7 +145,7 @@ final class ServedStructure implements Resident {
         } catch (Declined | BufferUnderflowException e) {
             LOG.log(Level.DEBUG, "the node declined a call on ''{0}'': {1}", memory.name(), e);
             response.bytes().position(start);
-            Declines.write(e instanceof Declined declined ? declined : new Declined("the request is cut short"), response);
+            DeclineCodec.write(e instanceof Declined declined ? declined : new Declined("the request is cut short"), response);
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.log(e instanceof OutOfMemoryError ? Level.ERROR : Level.DEBUG, "a call on a structure failed", e);
             response.bytes().position(start).put(mayWrite ? StructureCalls.IN_DOUBT : StructureCalls.DECLINED);

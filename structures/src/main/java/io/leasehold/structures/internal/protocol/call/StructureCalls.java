@@ -42,7 +42,7 @@ public final class StructureCalls {
 
     /// The results follow.
     public static final byte DONE = 0;
-    /// Nothing has changed. A complete node says why, by [Declines].
+    /// Nothing has changed. A complete node says why, by [DeclineCodec].
     public static final byte DECLINED = 1;
     /// The operations may have taken effect.
     public static final byte IN_DOUBT = 2;

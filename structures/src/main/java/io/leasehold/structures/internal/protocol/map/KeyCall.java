@@ -1,7 +1,8 @@
 package io.leasehold.structures.internal.protocol.map;
 
-/// Describes one call of [ManagedProtocol] on a key. Each code explains its `number`.
+/// Describes one call of [ManagedProtocol] on a key.
 ///
+/// @param number a claim's token or a time, as the constant for `code` says
 /// @param lifeNanos of a value; 0 for the cache's own
 @SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares calls.
 public record KeyCall(byte code, long number, long lifeNanos, byte[] key, byte[] value) {

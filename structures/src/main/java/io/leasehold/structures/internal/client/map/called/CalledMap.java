@@ -26,14 +26,14 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
     private final Codec<V> values;
     private final Supplier<? extends MapPath<K, V>> rest;
     /// `null` at a node of an earlier release, which would decline the steps on long values.
-    private final @Nullable Decisions<K, V> decisions;
+    private final @Nullable ClientSideUpdates<K, V> decisions;
 
     /// @param rest makes that other path when it is first needed
     public CalledMap(MapContext<K, V> context, CallLink link, MapCalls<K, V> calls, Supplier<? extends MapPath<K, V>> rest) {
         this.calls = calls;
         values = context.codecs().values();
         this.rest = rest;
-        decisions = link.isComplete() ? new Decisions<>(context, this::runSteps) : null;
+        decisions = link.isComplete() ? new ClientSideUpdates<>(context, this::runSteps) : null;
     }
 
     @Override

@@ -112,7 +112,11 @@ final class HitReporter<K, V> {
 
     /// Sends what it has, in one attempt.
     void flush() {
-        boolean _ = idle.get() > 0 ? Threads.offCarrier(KEEPERS, this::send) : send();
+        if (idle.get() > 0) {
+            Threads.offCarrier(KEEPERS, this::send);
+        } else {
+            send();
+        }
     }
 
     private boolean send() {

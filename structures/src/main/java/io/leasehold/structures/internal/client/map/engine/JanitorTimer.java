@@ -76,8 +76,13 @@ public final class JanitorTimer<K, V> implements AutoCloseable {
         };
         try {
             // Rounds come at every tick, and would pay for new leases each time if the handle counted as idle.
-            Boolean _ = !schedule.needsRounds(context()) ? handle.inBackground(work)
-                    : context().memory().isSpread() ? handle.recurring(work) : handle.call(false, work);
+            if (!schedule.needsRounds(context())) {
+                handle.inBackground(work);
+            } else if (context().memory().isSpread()) {
+                handle.recurring(work);
+            } else {
+                handle.call(false, work);
+            }
         } catch (NoSuchNameException e) {
             gone = handle;
             isClosed |= handle.equals(calls);

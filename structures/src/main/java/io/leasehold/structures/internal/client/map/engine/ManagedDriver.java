@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.client.map.engine;
 
-import io.leasehold.structures.internal.client.map.called.Decisions;
+import io.leasehold.structures.internal.client.map.called.ClientSideUpdates;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.change.MapPath;
@@ -88,8 +88,8 @@ public record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports
         return map.path().count();
     }
 
-    private Decisions<K, V> decisions() {
-        return new Decisions<>(map.context(), this::callAll);
+    private ClientSideUpdates<K, V> decisions() {
+        return new ClientSideUpdates<>(map.context(), this::callAll);
     }
 
     /// Each change gets the whole timeout, as the steps of any bulk operation do.

@@ -112,7 +112,11 @@ public final class Loads<K, V> {
             return true;
         };
         try {
-            boolean _ = gets.to == 0 || (isStrict ? read.get() : CacheCalls.briefly(read));
+            if (gets.to != 0 && isStrict) {
+                boolean _ = read.get();
+            } else if (gets.to != 0) {
+                CacheCalls.briefly(read);
+            }
         } catch (RuntimeException e) {
             if (isStrict) {
                 throw e;

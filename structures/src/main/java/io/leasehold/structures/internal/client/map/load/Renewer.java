@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.client.map.load;
 
-import io.leasehold.lease.internal.resident.Renewing;
+import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
@@ -44,7 +44,7 @@ final class Renewer {
     private void renew() {
         try {
             claimed.values().removeIf(isWanted -> !isWanted.getAsBoolean());
-            boolean _ = Renewing.run(() -> {
+            boolean _ = RenewalMark.run(() -> {
                 calls.tell(claimed.keySet().stream()
                         .map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array())).toList());
                 return true;

@@ -7,7 +7,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
-import io.leasehold.structures.internal.client.handle.Pinned;
+import io.leasehold.structures.internal.client.handle.PinnedStructure;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.change.Remapping;
@@ -215,7 +215,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public Supplier<List<ScannedEntry<K, V>>> scan() {
-        Pinned<MapEngine<K, V>> map = new Pinned<>(calls);
+        PinnedStructure<MapEngine<K, V>> map = new PinnedStructure<>(calls);
         MapWalk<K, V> walk = new MapWalk<>();
         return () -> map.call(walk::next);
     }

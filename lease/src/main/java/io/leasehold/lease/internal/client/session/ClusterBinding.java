@@ -1,0 +1,364 @@
+package io.leasehold.lease.internal.client.session;
+
+import com.google.common.collect.Maps;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.client.control.QueriedNode;
+import io.leasehold.lease.internal.client.control.SessionlessQueries;
+import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.rdma.EndpointAddress;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+
+/// The cluster that a session has bound to. Each connection to a node and each roster passes it first. Thread-safe.
+///
+/// A session binds to the cluster of most of its listed nodes. It binds to another only if that has taken the place of the first as a
+/// whole: no member of the first responds, and most of its addresses belong to nodes that state those very addresses as their own.
+public final class ClusterBinding {
+    /// A cluster that has lost an election gets no other for so long.
+    private static final long ELECTION_PAUSE_NANOS = 1_000_000_000;
+    private static final System.Logger LOG = System.getLogger(ClusterBinding.class.getName());
+
+    private final KnownMembers members;
+    private final SessionlessQueries enquirer;
+    /// The last objection to each address, so that each is logged once.
+    private final Map<EndpointAddress, String> logged = new ConcurrentHashMap<>();
+    private final ReentrantLock electing = new ReentrantLock();
+    // The monitor guards their changes, together with those of the roster.
+    private volatile String name = "";
+    private volatile long id;
+    private volatile int durableBelow;
+    /// Of the roster that was merged last.
+    private volatile long digest;
+    // The lock guards these.
+    private long loser;
+    private long lostNanos;
+
+    /// What a session makes of a node.
+    ///
+    /// @param objection why it must take the node for down, if it must
+    /// @param isInformed false for a node that has lost the roster in a restart, or has yet to get it
+    record Verdict(Optional<String> objection, boolean isInformed) {
+        static Verdict refusing(Optional<String> objection) {
+            return new Verdict(objection, false);
+        }
+    }
+
+    ClusterBinding(KnownMembers members, SessionlessQueries enquirer) {
+        this.members = members;
+        this.enquirer = enquirer;
+    }
+
+    KnownMembers members() {
+        return members;
+    }
+
+    SessionlessQueries enquirer() {
+        return enquirer;
+    }
+
+    /// 0 while the nodes state none.
+    long cluster() {
+        return id;
+    }
+
+    /// Binds a new session by its listed nodes, and returns the addresses at which nodes of its cluster have responded.
+    ///
+    /// @throws NodeUnavailableException if no cluster has a majority
+    List<EndpointAddress> elect() {
+        List<EndpointAddress> voters = members.likelySeeds(Election.VOTERS_MAX);
+        if (voters.size() < 2) {
+            return List.of();
+        }
+        Election election = new Election(enquirer, voters, Map.of(), Election.untilMostOf(voters.size()));
+        name = election.name().orElseThrow(() -> divided(election));
+        id = election.id(name).orElseThrow(() -> divided(election));
+        Map<EndpointAddress, Standing> votes = election.votes();
+        durableBelow = votes.values().stream().filter(vote -> vote.cluster() == id).mapToInt(Standing::durableBelow).max().orElse(0);
+        List<EndpointAddress> own = election.responders().stream()
+                .filter(address -> !votes.containsKey(address) || foreignness(address, votes.get(address)).isEmpty()).toList();
+        Maps.filterKeys(votes, own::contains).forEach((address, vote) -> members.met(address, vote.node()));
+        compareRosters(Maps.filterKeys(votes, own::contains));
+        return own;
+    }
+
+    /// A volatile node that another has replaced may not know it, so a new session reads each differing roster before it connects.
+    private void compareRosters(Map<EndpointAddress, Standing> votes) {
+        Map<Long, EndpointAddress> byDigest = new HashMap<>();
+        votes.forEach((address, vote) -> {
+            if (!vote.isDurable() && vote.cluster() == id && vote.digest() != 0) {
+                byDigest.put(vote.digest(), address);
+            }
+        });
+        if (byDigest.size() > 1) {
+            for (EndpointAddress address : byDigest.values()) {
+                Optional<Verdict> _ = enquirer.ask(address, found -> Optional.of(learnFrom(found)));
+            }
+        }
+    }
+
+    private static NodeUnavailableException divided(Election election) {
+        return NodeUnavailableException.of("the listed nodes belong to different clusters, and none has a majority: "
+                + Election.describe(election.votes()) + ". Correct the list of nodes", null);
+    }
+
+    /// Merges the roster of a node, unless it is of another cluster. That does not keep a session from going idle.
+    Verdict learnFrom(QueriedNode node) {
+        if (!node.offers(Feature.STANDING)) {
+            if (node.offers(Feature.MOVES)) {
+                members.isDurable = node.offers(Feature.REPLICATION);
+                long found = node.page(0).digest();
+                if (found != digest) {
+                    merge(id, node.roster(), found);
+                }
+            }
+            return new Verdict(Optional.empty(), true);
+        }
+        Standing standing = node.standing();
+        Optional<String> objection = objection(node.address(), standing);
+        if (objection.isPresent()) {
+            return Verdict.refusing(objection);
+        }
+        members.isDurable = standing.isDurable();
+        if (standing.cluster() == id && standing.digest() != 0 && standing.digest() != digest) {
+            List<Listing> roster = node.roster();
+            // A node that has no id may get one at any time, and with it the roster of a stranger.
+            if (standing.cluster() == 0 && node.standing().cluster() != 0) {
+                return learnFrom(node);
+            }
+            if (standing.cluster() == 0 && isRefuted(node.address(), standing, roster)) {
+                return Verdict.refusing(report(node.address(), "the node at " + node.address() + " belongs to another cluster"));
+            }
+            merge(standing.cluster(), roster, standing.digest());
+        }
+        // The node changes its listing before anybody else does, so only a second look tells that it has missed a change.
+        if (isReplaced(standing) && isReplaced(node.standing())) {
+            members.noteMove(standing.node());
+            return Verdict.refusing(report(node.address(), "another node has replaced node " + standing.node() + " at " + node.address()));
+        }
+        return new Verdict(Optional.empty(), standing.cluster() == id && (standing.digest() != 0 || !members.hasRoster()));
+    }
+
+    /// A cluster has its roster before its id, so only the other listed nodes can tell that it is a stranger's.
+    private boolean isRefuted(EndpointAddress address, Standing standing, List<Listing> roster) {
+        List<EndpointAddress> voters = members.likelySeeds(Election.VOTERS_MAX);
+        return voters.size() > 1 && !standing.isDurable() && roster.stream()
+                .anyMatch(listing -> !listing.hasLeft() && !members.seedAddresses().contains(members.parse(listing.address())))
+                && new Election(enquirer, voters, Map.of(address, standing), Election.untilMostOf(voters.size() - 1)).refutes(roster, name);
+    }
+
+    private synchronized void merge(long cluster, List<Listing> roster, long itsDigest) {
+        if (cluster == id) {
+            roster.forEach(members::merge);
+            digest = itsDigest;
+        }
+    }
+
+    /// See `Roster.correct`.
+    synchronized void correct(List<Listing> confirmed) {
+        Map<Integer, Listing> byNode = Maps.uniqueIndex(confirmed, Listing::node);
+        List<Listing> wrong = members.listings().stream().filter(known -> byNode.containsKey(known.node())
+                ? !Listing.later(known, byNode.get(known.node())).equals(byNode.get(known.node()))
+                : !known.hasLeft() && known.node() < durableBelow).toList();
+        if (!wrong.isEmpty()) {
+            wrong.forEach(known -> members.replace(known, Optional.ofNullable(byNode.get(known.node()))));
+            digest = 0;
+        }
+    }
+
+    boolean isReplaced(Standing standing) {
+        return !standing.isDurable() && !standing.own().isAbsent()
+                && members.listing(standing.node()).filter(known -> known.replaces(standing.own())).isPresent();
+    }
+
+    /// Decides whether a node is of another cluster. It may bind the session to the node's.
+    Optional<String> objection(EndpointAddress address, Standing standing) {
+        if (standing.cluster() != 0 && standing.cluster() != id && standing.mayBeNamed(name)) {
+            consider(address, standing);
+        }
+        Optional<String> objection = foreignness(address, standing);
+        if (objection.isEmpty()) {
+            synchronized (this) {
+                name = name.isEmpty() ? standing.clusterName() : name;
+                durableBelow = Math.max(durableBelow, standing.durableBelow());
+            }
+        }
+        return objection;
+    }
+
+    private Optional<String> foreignness(EndpointAddress address, Standing standing) {
+        boolean isOwn = standing.mayBeNamed(name) && (standing.cluster() == 0 || standing.cluster() == id)
+                && (standing.isDurable() || standing.node() >= durableBelow);
+        return isOwn ? Optional.empty() : report(address, "the node at " + address + " belongs to "
+                + Election.describe(standing.clusterName(), standing.cluster()) + ", and this client to " + Election.describe(name, id));
+    }
+
+    private Optional<String> report(EndpointAddress address, String objection) {
+        if (logged.size() > 2 * Listing.NODES_MAX) {
+            logged.clear();
+        }
+        if (!objection.equals(logged.put(address, objection))) {
+            LOG.log(System.Logger.Level.WARNING, "{0}, so the client takes it for down", objection);
+        }
+        return Optional.of(objection);
+    }
+
+    private void consider(EndpointAddress address, Standing candidate) {
+        electing.lock();
+        try {
+            boolean hasJustLost = candidate.cluster() == loser && enquirer.clock().getAsLong() - lostNanos < ELECTION_PAUSE_NANOS;
+            if (candidate.cluster() == id || hasJustLost) {
+                return;
+            }
+            if (id == 0 ? wins(address, candidate) : succeeds(address, candidate)) {
+                bind(candidate.cluster());
+            } else {
+                loser = candidate.cluster();
+                lostNanos = enquirer.clock().getAsLong();
+            }
+        } finally {
+            electing.unlock();
+        }
+    }
+
+    private synchronized void bind(long cluster) {
+        if (id != 0) {
+            LOG.log(System.Logger.Level.WARNING, "{0} has ended, and the client goes on with {1}, which was founded at its addresses",
+                    Election.describe(name, id), Election.describe(name, cluster));
+            members.forget();
+            durableBelow = 0;
+        }
+        digest = 0;
+        id = cluster;
+    }
+
+    private List<EndpointAddress> voters() {
+        return Stream.concat(members.likelySeeds(Election.VOTERS_MAX).stream(), members.listedAddresses().limit(Election.VOTERS_MAX))
+                .distinct().toList();
+    }
+
+    private boolean wins(EndpointAddress address, Standing candidate) {
+        List<EndpointAddress> voters = voters();
+        return new Election(enquirer, voters, Map.of(address, candidate), Election.untilMostOf(voters.size() - 1)).id(name)
+                .equals(Optional.of(candidate.cluster()));
+    }
+
+    private boolean succeeds(EndpointAddress address, Standing candidate) {
+        if (!standsAtKnownAddress(candidate)) {
+            return false;
+        }
+        Election election = new Election(enquirer, voters(), Map.of(address, candidate),
+                responses -> responses.stream().flatMap(Optional::stream).anyMatch(this::isMember));
+        if (election.votes().values().stream().anyMatch(this::isMember)) {
+            return false;
+        }
+        long supporters = election.supporters(candidate.cluster(), name);
+        int seeds = members.likelySeeds(Election.VOTERS_MAX).size();
+        return (seeds > 1 && 2 * supporters > seeds) || 2 * supporters > members.listedAddresses().limit(Election.VOTERS_MAX).count();
+    }
+
+    private boolean isMember(Standing standing) {
+        return standing.cluster() == id && !members.hasLeft(standing.node()) && !standing.hasLeft();
+    }
+
+    /// A forwarded port may lead to a node that has its place elsewhere.
+    private boolean standsAtKnownAddress(Standing candidate) {
+        List<EndpointAddress> known = Stream.concat(members.seedAddresses().stream(), members.listedAddresses()).toList();
+        return candidate.address().isEmpty() || Stream.of(candidate.address(), candidate.own().address()).filter(text -> !text.isEmpty())
+                .map(members::parse).anyMatch(stated -> known.stream().anyMatch(address -> isSame(address, stated)));
+    }
+
+    private static boolean isSame(EndpointAddress one, EndpointAddress other) {
+        try {
+            return one.port() == other.port() && (one.host().equalsIgnoreCase(other.host()) || !Collections.disjoint(
+                    List.of(InetAddress.getAllByName(one.host())), List.of(InetAddress.getAllByName(other.host()))));
+        } catch (UnknownHostException _) {
+            return false;
+        }
+    }
+
+    /// Returns `route` with this session's conditions for each node that it leads to.
+    Route guarding(Route route) {
+        return new Guarded(this, route);
+    }
+
+    /// A route that admits only nodes of one cluster.
+    record Guarded(ClusterBinding allegiance, Route route) implements Route {
+        @Override
+        public EndpointAddress get() {
+            return route.get();
+        }
+
+        @Override
+        public void noteFailure() {
+            route.noteFailure();
+        }
+
+        @Override
+        public void admit(QueriedNode node) {
+            requireId(node);
+            allegiance.learnFrom(node).objection().ifPresent(objection -> {
+                throw NodeUnavailableException.of(objection, null);
+            });
+        }
+
+        /// A durable node without an id may be about to found another cluster, and it would not end the session then.
+        private void requireId(QueriedNode node) {
+            if (allegiance.id != 0 && node.offers(Feature.STANDING)) {
+                Standing standing = node.standing();
+                if (standing.isDurable() && standing.cluster() == 0) {
+                    throw NodeUnavailableException.of("the node at " + node.address() + " has not joined a cluster yet", null);
+                }
+            }
+        }
+
+        @Override
+        public void readmit(QueriedNode node, int number) {
+            allegiance.askRegistrars(number);
+            admit(node);
+            if (allegiance.members.isDiscarded(number) && !(node.offers(Feature.STANDING) && node.standing().hasLeft())) {
+                throw NodeUnavailableException.of("node " + number + " was discarded while it was unreachable, and does not know it yet",
+                        null);
+            }
+        }
+    }
+
+    /// Learns what most registrars know, or all that respond. It uses no session, so it waits for none that is being connected.
+    private void askRegistrars(int asked) {
+        List<Integer> registrars = members.knownRegistrars();
+        int needed = registrars.size() / 2 + 1 - (registrars.contains(asked) ? 1 : 0);
+        Map<Integer, Boolean> _ = ParallelQuery.of(registrars.stream().filter(node -> node != asked).toList(), this::tryLearn,
+                responses -> responses.size() >= needed, Duration.ZERO);
+    }
+
+    /// A number that has left may have a new node, and all members that could have said so may have gone since.
+    void askFormerMembers() {
+        List<EndpointAddress> former = members.formerMembers().values().stream().limit(Election.VOTERS_MAX).map(members::parse).toList();
+        Map<EndpointAddress, Verdict> _ = ParallelQuery.of(former, at -> enquirer.ask(at, this::learnIfOwn), _ -> false, Duration.ZERO);
+    }
+
+    /// The cluster has given up this address, so another one that is found there is no candidate to succeed it.
+    private Optional<Verdict> learnIfOwn(QueriedNode node) {
+        return !node.offers(Feature.STANDING) || node.standing().cluster() != id ? Optional.empty() : Optional.of(learnFrom(node));
+    }
+
+    private Optional<Boolean> tryLearn(int node) {
+        for (EndpointAddress address : members.likelyRoutes(node)) {
+            if (enquirer.ask(address, found -> Optional.of(!found.offers(Feature.STANDING) || learnFrom(found).isInformed()))
+                    .orElse(false)) {
+                return Optional.of(true);
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,144 @@
+package io.leasehold.structures.internal.client.handle;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.structures.internal.client.memory.LeasedMemory;
+import io.leasehold.structures.internal.memory.FormatUpgrade;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.nio.ByteBuffer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Calls a complete node again that has not run a request, after it has waited for the obstacle or removed it. It takes no lease, and
+/// reports a lasting obstacle by the failure that the one-sided engine has for it. Not thread-safe.
+final class BlockedCallRetry {
+    private static final long PAUSE_MIN_NANOS = 20_000;
+    private static final long PAUSE_MAX_NANOS = 5_000_000;
+    /// So many repetitions neither pause nor time out: a new handle costs one, and so does each block for which it waits.
+    private static final int FREE_REPEATS = 3;
+    /// The node reviews the rights of a session that it has refused, and a repetition may overtake that.
+    private static final int REFUSALS_MAX = 3;
+
+    private final CallRoute route;
+    private final LeasedMemory memory;
+    private final boolean writes;
+    private final boolean waitsForMemory;
+    private final RetryDeadline deadline;
+    private int repeats;
+    private int refusals;
+
+    BlockedCallRetry(CallRoute route, boolean writes, boolean waitsForMemory) {
+        this.route = route;
+        this.writes = writes;
+        this.waitsForMemory = waitsForMemory;
+        memory = route.memory;
+        deadline = route.timeout.start(memory, "an operation on '" + memory.rootHeap().name() + "'");
+    }
+
+    /// Returns the results of the first attempt that the node runs; `null` if its engine cannot run any.
+    ///
+    /// @param first the response so far
+    /// @throws LeaseConflictException if other clients are in the way for all of the timeout
+    /// @throws CapacityException if the node or the structure is full
+    /// @throws AccessDeniedException if the principal lacks the right, or the structure is moving
+    /// @throws NoSuchNameException if it is gone
+    /// @throws IllegalStateException if it is damaged
+    @Nullable ByteBuffer overcome(ByteBuffer first, Supplier<ByteBuffer> attempt) {
+        ByteBuffer response = first;
+        for (boolean wasOver = false; !CallRoute.isDone(response); response = attempt.get()) {
+            // A pause of this process or of the node must not use up the last attempt.
+            boolean isLast = wasOver && repeats >= FREE_REPEATS;
+            if (!tryRemove(response, isLast)) {
+                return null;
+            }
+            if (++repeats > FREE_REPEATS) {
+                memory.backOff(repeats - FREE_REPEATS, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
+            }
+            wasOver = deadline.isOver();
+        }
+        return response.position(1);
+    }
+
+    /// Returns whether to call again.
+    private boolean tryRemove(ByteBuffer response, boolean isLast) {
+        if (response.limit() == 0) {
+            return tryAdmission();
+        }
+        Declined declined = response.get(0) == StructureCalls.NO_HANDLE ? Declined.busy("the node keeps closing its handle")
+                : DeclineCodec.read(response);
+        String why = String.valueOf(declined.getMessage());
+        switch (declined.reason()) {
+            case UNABLE -> {
+                return false;
+            }
+            case NO_MEMORY -> {
+                return waitsForMemory && awaitMemory(declined, isLast);
+            }
+            case REFUSED -> {
+                confirmRights(why);
+                return true;
+            }
+            case DAMAGED -> throw new IllegalStateException("'" + name() + "' is damaged: " + why);
+            case FULL -> throw CapacityException.of("map '" + name() + "' is full: " + why);
+            case OUTGROWN, BUSY -> {
+                if (isLast) {
+                    throw deadline.conflict(why, null);
+                }
+            }
+        }
+        return declined.reason() == Declined.Reason.OUTGROWN ? tryMoveDirectory(why)
+                : response.get(0) != StructureCalls.NO_HANDLE || route.open();
+    }
+
+    private String name() {
+        return memory.rootHeap().name();
+    }
+
+    /// The node has not passed the request on. Unless its control thread knows why, it has no room for the engine.
+    private boolean tryAdmission() {
+        memory.confirmRights(writes);
+        if (++refusals < REFUSALS_MAX) {
+            return true;
+        }
+        route.backOff();
+        return false;
+    }
+
+    private boolean awaitMemory(Declined lack, boolean isLast) {
+        if (isLast) {
+            throw deadline.overloaded("others keep taking the memory that the node has freed for it");
+        }
+        memory.rootHeap().awaitMemory(lack.kind(), lack.lackingBytes());
+        return true;
+    }
+
+    private void confirmRights(String why) {
+        memory.confirmRights(true);
+        if (++refusals >= REFUSALS_MAX) {
+            throw AccessDeniedException.of(deadline.what() + " had no effect, because " + why, null);
+        }
+    }
+
+    /// Takes the steps of [FormatUpgrade] first.
+    private boolean tryMoveDirectory(String why) {
+        try {
+            if (memory.hasReleasedUsers()) {
+                throw CapacityException.of(why + " " + FormatUpgrade.OBSTACLE);
+            }
+            // The next attempt reports a client of 0.1.0 that has opened the map just before the upgrade.
+            return tryChangeRoot(StructureCalls.UPGRADE_MAP) && (memory.hasReleasedUsers() || tryChangeRoot(StructureCalls.MOVE_DIRECTORY));
+        } catch (OutcomeUnknownException _) {
+            // The operation itself has not run, and each of these steps can be taken twice.
+            return true;
+        }
+    }
+
+    private boolean tryChangeRoot(byte change) {
+        Supplier<ByteBuffer> attempt = () -> RootCalls.send(route.caller, change);
+        return overcome(attempt.get(), attempt) != null;
+    }
+}
