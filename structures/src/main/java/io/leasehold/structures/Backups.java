@@ -89,7 +89,7 @@ public final class Backups {
         return new StructureInfo(new Inventory.Found(found, structure.replicas(), structure.places().size(), 0, false));
     }
 
-    /// The entries of a cache, with the times that they would live if they were read all the while.
+    /// The entries of a cache, each with the time to live that it has apart from expiry after access.
     public static Stream<RemoteHashMap.Scanned<byte[], byte[]>> entriesOf(RemoteCache<byte[], byte[]> cache) {
         return cache.scanWithDeadlines();
     }

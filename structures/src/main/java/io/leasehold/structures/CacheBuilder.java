@@ -117,8 +117,9 @@ public final class CacheBuilder<K, V> {
         return this;
     }
 
-    /// Has a failure of the cache be one of the call. The handle then throws when the cache is destroyed or lost with a restarted node,
-    /// and no loader [stands in][RemoteCache#get(Object, java.util.function.Function)] for it. By default it goes on with an empty cache.
+    /// Makes a call fail when the cache fails. The handle then throws if the cache is destroyed or lost with a restarted node, and a read
+    /// does not [fall back on its loader][RemoteCache#get(Object, java.util.function.Function)]. By default the handle goes on with an
+    /// empty cache.
     public CacheBuilder<K, V> failIfLost() {
         settings = settings.failing();
         return this;

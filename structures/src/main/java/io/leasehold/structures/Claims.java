@@ -41,7 +41,7 @@ final class Claims<E> {
         }
     }
 
-    /// Gives back what was claimed. What cannot be decoded comes back by itself, later: no consumer can use it sooner.
+    /// Releases claimed elements. An element that cannot be decoded stays claimed until its claim lapses, since no consumer can use it.
     void release(List<Taken<E>> some) {
         some.stream().filter(element -> element.value() != null).forEach(element -> delivery(element).release());
     }

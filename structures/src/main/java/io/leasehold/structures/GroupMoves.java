@@ -81,7 +81,7 @@ public final class GroupMoves {
                 .answer() instanceof NodeAnswer.Data) {
             Preconditions.checkState(turn.take(), "another command is still changing the members, and this one has changed nothing");
         } else {
-            // Such a lock would keep its own node from being drained.
+            // An unreplicated lock would keep the node that stores it from being drained.
             warnings.accept(alone + "the cluster's locks are not replicated");
         }
         return turn;
@@ -120,7 +120,8 @@ public final class GroupMoves {
     /// Spreads a member's replicas over the others, and removes it. It then stops by itself.
     ///
     /// @throws IllegalArgumentException if there has been no such member
-    /// @throws IllegalStateException if a member may be of 0.2.0, or a group would lack a replica or a majority, or does in the end
+    /// @throws IllegalStateException if a member may be of 0.2.0, if the removal would leave a group without a replica or a majority, or if
+    ///     a group lacks a replica afterwards
     public void drain(int node) {
         Optional<Layout.Member> member = members.layout().member(node);
         if (member.filter(Layout.Member::isLeaving).isEmpty()) {
@@ -129,7 +130,8 @@ public final class GroupMoves {
             checkDrain(node);
         }
         remove(node);
-        // Programs and earlier releases take no turns. A node that has never joined has had nothing to give.
+        // Programs and earlier releases do not take the command lock, so the result needs a check. A node that has never joined had no
+        // replica, so its removal cannot be the cause.
         List<Integer> lacking = client.peers().layout().groups().stream().filter(group -> group.nodes().size() < group.replicas())
                 .map(Layout.Group::id).toList();
         Preconditions.checkState(lacking.isEmpty() || member.filter(one -> !one.isActive() && !one.isLeaving()).isPresent(),
@@ -214,7 +216,7 @@ public final class GroupMoves {
         }
     }
 
-    /// Until they are over, the members' room does not show what they will store.
+    /// Waits for earlier moves. Until those end, the free room that members report does not reflect what they will store.
     private void finishEarlierMoves(Set<Integer> drained) {
         Layout layout = members.layout();
         Survey survey = Survey.of(client.peers());

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One delivery from a [RemoteWorkQueue], or a job that a scan has seen. Thread-safe.
 ///
-/// Each method that settles or renews a delivery takes one round trip, and returns whether the consumer still held the job. It does not
-/// after the visibility timeout, or once it has settled the delivery, so repeating a call whose outcome is unknown is harmless. For a job
-/// from a scan these methods throw [IllegalStateException].
+/// Each method that settles or renews a delivery takes one round trip, and returns whether the consumer still held the job. The hold ends
+/// with the visibility timeout, or when the consumer settles the delivery. So it is harmless to repeat a call whose outcome is unknown. For
+/// a job from a scan these methods throw [IllegalStateException].
 ///
 /// @param <E> the value
 public final class Job<E> {
@@ -42,7 +42,7 @@ public final class Job<E> {
         element = found.element();
     }
 
-    /// A number that no other job of this queue has had. All deliveries have the same, but a restore from a dump assigns new ones.
+    /// A number that no other job of this queue has had. All deliveries of a job have the same id. A restore from a dump assigns new ids.
     public long id() {
         return id;
     }

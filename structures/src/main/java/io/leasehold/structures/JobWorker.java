@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 /// Runtime.getRuntime().addShutdownHook(new Thread(worker::close));
 /// ```
 ///
-/// It receives only as many jobs as it has free threads, and renews each while its handler runs. If it has lost a job all the same, as
-/// after a long outage, it interrupts that handler. It goes on through outages. While a job has its last delivery it receives no others, so
-/// one that ends the process makes no other job a dead letter.
+/// The worker receives only as many jobs as it has free threads, and renews each job while its handler runs. If it loses a job all the
+/// same, as after a long outage, it interrupts the handler. It keeps running through outages. While a job has its last delivery, the worker
+/// receives no other jobs, so a job that crashes the process makes no other job a dead letter.
 public final class JobWorker implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(JobWorker.class.getName());
     private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(1);
@@ -65,8 +65,9 @@ public final class JobWorker implements AutoCloseable {
     /// @param <E> the values of the jobs
     @FunctionalInterface
     public interface Handler<E> {
-        /// The worker acknowledges the job if this returns, unless this has settled it. If this throws, the worker releases the job with
-        /// the exception as its reason, and with a delay of a second that doubles with each delivery, up to 17 minutes.
+        /// Processes a job. If the handler returns without settling the job, the worker acknowledges it. If the handler throws, the worker
+        /// releases the job with the exception as its reason, and with a delay of a second that doubles with each delivery, up to 17
+        /// minutes.
         void handle(Job<E> job) throws Exception;
     }
 

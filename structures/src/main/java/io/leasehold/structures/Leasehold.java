@@ -120,7 +120,7 @@ public final class Leasehold implements AutoCloseable {
         return new Leasehold(openerOf(() -> session), () -> { });
     }
 
-    /// As [#on], but a member of a cluster stands for all, as it does for [#connect].
+    /// As [#on], but a session with one member of a cluster reaches the whole cluster, as it does for [#connect].
     /// @hidden
     @InternalApi
     public static Leasehold through(Session session) {
@@ -513,8 +513,8 @@ public final class Leasehold implements AutoCloseable {
             return this;
         }
 
-        /// Has [#connect] return at once. The first call that needs a node, such as `open`, then connects or fails as that would have.
-        /// After a failure, the next call tries again.
+        /// Has [#connect] return at once. The first call that needs a node, such as `open`, then connects, or fails as an eager `connect`
+        /// would. After a failure, the next call tries again.
         public Builder lazy() {
             isLazy = true;
             return this;

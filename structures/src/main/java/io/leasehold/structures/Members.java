@@ -57,7 +57,7 @@ public final class Members {
     /// A member's replica of a Raft group. Group 0 is the catalogue, and each of the others serves many structures.
     ///
     /// @param leader the node that the member takes for the leader; -1 if it knows of none
-    /// @param lag how many entries it has applied fewer than the most advanced replica that responds
+    /// @param lag by how many applied entries this replica is behind the most advanced replica that responds
     /// @param voters the nodes that the member takes the group to consist of
     /// @param hasSuspendedObject whether the member cannot run one of the group's objects, so that the group's log grows
     public record Replica(int group, int leader, long term, long lag, long storedBytes, List<Integer> voters, boolean hasSuspendedObject) {

@@ -37,9 +37,9 @@ public interface ObjectType<S, O, R> {
     default void check(S state, O operation) {
     }
 
-    /// Makes a change atomic. It runs between [#check] and [#apply], changes nothing, and returns what restores all that `change` may
-    /// touch. If that throws, or its result cannot be encoded, the node runs the action, and the caller learns that nothing happened. This
-    /// gives a failed operation in the log another meaning, so a type that is in use needs another [#name] for it.
+    /// Makes a change atomic. This method runs between [#check] and [#apply], changes nothing, and returns an action that restores all that
+    /// `change` may touch. If `apply` throws, or its result cannot be encoded, the node runs the action, and the caller learns that nothing
+    /// happened. Adding an undo changes the meaning of failed operations in the log, so a type that is in use needs a new [#name] for it.
     default Optional<Runnable> prepareUndo(S state, O change) {
         return Optional.empty();
     }
@@ -82,10 +82,11 @@ public interface ObjectType<S, O, R> {
     /// A state as it was captured.
     @FunctionalInterface
     interface Snapshot {
-        /// Writes it, on a thread of its own while later operations run.
+        /// Writes the captured state. The node calls this on a separate thread, while later operations run.
         void writeTo(DataOutput out) throws IOException;
 
-        /// Tells that the node is done with it, whether or not it was written. The node captures no other of this state before.
+        /// Signals that the node is done with this snapshot, whether or not it was written. The node captures no further snapshot of the
+        /// same state before this call.
         default void release() {
         }
     }

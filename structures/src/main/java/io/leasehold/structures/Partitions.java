@@ -70,7 +70,8 @@ public final class Partitions {
         balancer.balance();
     }
 
-    /// Clients expect the names at nodes 0 to 2. After a restart of all nodes, none remembers that some of those were drained.
+    /// Vacates the registrars that the cluster lacks. Clients expect the names at nodes 0 to 2, and after a restart of all nodes, no node
+    /// remembers that some of those were drained.
     private void vacateAbsentRegistrars() {
         List<Integer> members = opener.session().nodes();
         List<Integer> absent = roster.registrars().stream().filter(node -> !members.contains(node) && node < members.getLast()).toList();
@@ -83,8 +84,8 @@ public final class Partitions {
         }
     }
 
-    /// A cluster of two has no node 2, but that number gets the locks and the lost partitions before a node that has been replaced does.
-    /// The survey would have failed if a name led there.
+    /// Vacates node numbers that the cluster has never had. In a cluster of two, the absent node 2 would otherwise get the locks and the
+    /// lost partitions in preference to a node that has been replaced. The survey would have failed if a name led to such a number.
     private void vacateAbsentSuccessors(Balancer survey) {
         int next = roster.lockNode();
         if (!opener.session().isDurable() && next > opener.session().nodes().getLast() && !survey.hasPartitionsAt(next)) {

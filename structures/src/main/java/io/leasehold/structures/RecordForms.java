@@ -98,7 +98,7 @@ final class RecordForms {
         };
     }
 
-    /// Most values have none, and one decoding tells that.
+    /// Whether `stored` has components that this release does not know. Most values have none, and one decoding shows that.
     private static boolean hasUnknown(Form form, byte[] stored) {
         CodecInput in = Form.inputOf(stored);
         Object _ = form.reader().apply(in);

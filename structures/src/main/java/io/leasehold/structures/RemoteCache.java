@@ -69,14 +69,15 @@ public final class RemoteCache<K, V> implements RemoteStructure {
         return map.get(key);
     }
 
-    /// The value of `key`, which `loader` provides if the cache has none. One caller of all processes loads a key, on its own thread, and
-    /// the others wait for it. Those of this client share its exception too. If it fails in another process, or that dies or pauses for
-    /// 3 s, one of them loads.
+    /// The value of `key`, which `loader` provides if the cache has none. Across all processes, one caller loads a key, on its own thread,
+    /// and the others wait for it. Waiters in the same client also share the loader's exception. If the load runs in another process and
+    /// fails, or that process dies or pauses for 3 s, one of the waiters loads the key.
     ///
     /// A write or removal of the key during the load wins: the caller gets the loaded value, but the cache does not keep it.
     ///
-    /// The loader also stands in when the node is unreachable for half a second, the entry cannot be decoded, another caller's loader takes
-    /// longer than this handle's timeout, or the value is too long to store; see [#fallbacks] and [CacheBuilder#failIfLost].
+    /// The call also runs the loader and bypasses the cache when the node is unreachable for half a second, the entry cannot be decoded,
+    /// another caller's loader takes longer than this handle's timeout, or the value is too long to store; see [#fallbacks] and
+    /// [CacheBuilder#failIfLost].
     ///
     /// @return `null` if the loader has returned that, which is not stored
     /// @throws IllegalStateException if the load of this key waits for the caller, which is a loader itself
@@ -126,7 +127,8 @@ public final class RemoteCache<K, V> implements RemoteStructure {
         }
     }
 
-    /// How often a loader has stood in for the cache in calls of this handle. It asks no node. A warning each minute names the reason.
+    /// How often a call of this handle has bypassed the cache and fallen back on its loader. This method asks no node. A warning each
+    /// minute names the reason.
     public long fallbacks() {
         return loads.fallbacks();
     }
@@ -139,7 +141,8 @@ public final class RemoteCache<K, V> implements RemoteStructure {
         return loads.setLifeOfLoad(key, timeToLive.isNegative() ? -1 : MapOptions.lifeNanos(timeToLive));
     }
 
-    /// Stores a value if the key is absent and, in its loader, has not been written or removed since that began. Returns whether it has.
+    /// Stores a value if the key is absent, and returns whether it has. Within the key's loader, it also stores nothing if the key has been
+    /// written or removed since the load began.
     /// @hidden
     @InternalApi
     public boolean insert(K key, V value, Duration timeToLive) {
@@ -167,7 +170,7 @@ public final class RemoteCache<K, V> implements RemoteStructure {
         return ManagedProtocol.areLengths(keyBytes, valueBytes);
     }
 
-    /// As [RemoteHashMap#scan], with the times that the entries would live if they were read all the while.
+    /// As [RemoteHashMap#scan], but each time to live leaves expiry after access out of account.
     Stream<RemoteHashMap.Scanned<K, V>> scanWithDeadlines() {
         Supplier<List<ScannedEntry<K, V>>> groups = store().scan();
         // A group lies in one partition.

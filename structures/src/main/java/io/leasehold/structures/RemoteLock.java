@@ -202,7 +202,8 @@ public final class RemoteLock implements Lock, RemoteStructure {
                         .filter(node -> !all.session().roster().hasLeft(node)).distinct().sorted().toList(), timeout, isCancelled));
     }
 
-    /// This asks after the acquisition, so that whoever tells the node of a cluster later hears of the hold.
+    /// Keeps the hold only if the node knows of no cluster. The check follows the acquisition, so that a client that later tells the node
+    /// of a cluster learns of the hold.
     private boolean keepIfAlone(LeasedLockHold begun, BooleanSupplier isCancelled) {
         boolean isAlone = false;
         try {

@@ -202,7 +202,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     }
 
     /// Receives up to `most` jobs, and waits up to `timeout` for the first. A batch ends at 1,024 jobs or 128 KiB. A job that has been
-    /// delivered before comes alone, so that one which stops its consumers takes no others with it.
+    /// delivered before comes alone, so that a job which crashes its consumers does not use up the deliveries of other jobs.
     public List<Job<E>> receive(int most, Duration timeout) throws InterruptedException {
         Preconditions.checkArgument(most >= 1, "most %s is less than 1", most);
         return await(consumers, new WorkOperation.Receive(false, Math.min(most, WorkOperation.BATCH_MAX)), timeout);

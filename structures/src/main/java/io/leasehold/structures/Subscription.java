@@ -7,7 +7,7 @@ import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import java.util.function.Consumer;
 
-/// A listener's hold on the events of a map or a cache. Thread-safe.
+/// The registration of a listener for the events of a map or a cache. Thread-safe.
 public final class Subscription implements AutoCloseable {
     private final EventReader follower;
 
@@ -35,7 +35,8 @@ public final class Subscription implements AutoCloseable {
         follower.catchUp();
     }
 
-    /// Whether events may still come. They do not once it is closed, its map is gone, or the principal may no longer read that.
+    /// Whether events may still come. None come once the subscription is closed, its map is gone, or the principal may no longer read the
+    /// map.
     public boolean isActive() {
         return follower.isActive();
     }

@@ -35,7 +35,7 @@ import java.util.function.Consumer;
 /// Copies groups out of a running cluster, and the states of objects into it. Thread-safe.
 public final class BackupClient {
     private static final int ATTEMPTS = 3;
-    /// For a snapshot or another export of the group to end.
+    /// How long an export waits for a snapshot or another export of the group to end.
     private static final TimeLimit TURN = TimeLimit.fixed(Duration.ofMinutes(10));
     private static final TimeLimit PAGE = TimeLimit.fixed(Duration.ofMinutes(1));
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
@@ -63,7 +63,8 @@ public final class BackupClient {
         return names.stream().flatMap(name -> Optional.ofNullable(readable.get(name)).or(() -> catalogue.find(name)).stream()).toList();
     }
 
-    /// Returns a structure that the spool has with its present settings, or notes there why it cannot.
+    /// Returns the structure with its present settings, if the spool has a copy of it. If the settings cannot be read, this notes a flaw in
+    /// the spool and returns `listed`.
     public Structure withSettings(Structure listed, Spool spool) {
         Place place = listed.places().getFirst();
         try {

@@ -11,10 +11,10 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Keeps commands apart that would spoil each other's work, by a lock of the cluster. Only one thread may use it.
+/// Serialises administrative commands that would interfere with each other, by a lock of the cluster. Only one thread may use it.
 ///
-/// A command goes on without the lock if the policy, a full node or one that is down withholds that. The command may be the cure, and an
-/// earlier release has allowed it.
+/// A command goes on without the lock if the policy denies it, or its node is full or down. The command may be the remedy for that state,
+/// and earlier releases ran it without a lock.
 public final class CommandLock implements AutoCloseable {
     /// It outlasts the hold of a command that was killed.
     private static final Duration WAIT_MIN = Duration.ofSeconds(10);
@@ -39,7 +39,7 @@ public final class CommandLock implements AutoCloseable {
         this.onLack = onLack;
     }
 
-    /// Takes the turn unless it has it, also after a loss. Returns false if another command keeps it throughout the wait.
+    /// Takes the lock, unless this command still holds it. Returns false if another command holds it throughout the wait.
     public boolean take() {
         if (!isLost() && (isTaken || isLacking)) {
             return true;
@@ -63,17 +63,17 @@ public final class CommandLock implements AutoCloseable {
         }
     }
 
-    /// Whether another command may have the turn, although this one has taken it.
+    /// Whether this command has taken the lock and lost it since, so that another command may hold it.
     public boolean isLost() {
         return isTaken && !isKept.getAsBoolean();
     }
 
-    /// Whether another command may have run since this one first took the turn.
+    /// Whether another command may have run since this one first tried to take the lock.
     public boolean hasGaps() {
         return wasLost || isLacking || isLost();
     }
 
-    /// Gives the turn up, if it has it.
+    /// Releases the lock, if this command has taken it.
     @Override
     public void close() {
         try {

@@ -21,7 +21,7 @@ public final class ExportWriter {
     static final int FAILED = 2;
 
     private final Consumer<byte[]> target;
-    /// It lasts, since the code of an object's type may swallow it.
+    /// The first failure of a write. Later calls throw it again, since the code of an object's type may have swallowed it.
     private @Nullable RuntimeException failure;
 
     public ExportWriter(Consumer<byte[]> target) {

@@ -48,7 +48,7 @@ public final class Spool implements AutoCloseable {
 
     /// Where the records of a place begin, and when they were captured.
     private record Copy(long position, Instant moment, long logMicros) {
-        /// The time of a log may be ahead of the wall clocks for good.
+        /// Converts the due time of a job from the log's time to the wall clock. A log's time may stay ahead of the wall clocks for good.
         byte[] dated(byte[] job) {
             return logMicros == 0 ? job : Element.ofPiece(job, logMicros).toPiece(ChronoUnit.MICROS.between(Instant.EPOCH, moment));
         }

@@ -38,8 +38,8 @@ public final class BulkChange {
         return count;
     }
 
-    /// The one of two failures that the caller has to know: that something is in doubt before all else. They may be the same: one
-    /// broken connection leaves all that were on the way in doubt.
+    /// Returns the one of two failures that the caller has to know, which is an unknown outcome if there is one. Both may be the same
+    /// object, since one broken connection leaves all operations in flight in doubt.
     public static RuntimeException joined(@Nullable RuntimeException first, RuntimeException other) {
         if (first == null || first.equals(other)) {
             return other;

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param what the operation, for messages
 public record Retry(String what, TimeLimit limit, Pacing pacing) {
-    /// For a step that takes effect once at most. It renews its own leases, so only the end of a session lets an expiry through.
+    /// The policy for a step that must take effect at most once. Such a step renews its own leases, so an expired lease reaches this policy
+    /// only when a session has ended.
     public static final Policy AT_MOST_ONCE = (failure, _) -> isOutage(failure) || failure instanceof LeaseExpiredException;
     /// The same for a step that may run again when it is in doubt.
     public static final Policy REPEATABLE = (failure, deadline) ->

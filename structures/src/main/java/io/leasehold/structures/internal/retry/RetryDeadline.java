@@ -8,7 +8,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// Says when an operation gives up, and how it says so.
+/// Says when an operation gives up, and creates the exceptions that report it.
 ///
 /// @param what the operation, for messages
 /// @param setting see [TimeLimit]
@@ -36,7 +36,7 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
         return new RetryDeadline(what, setting, pacing, earlierNanos, timeoutNanos, waits);
     }
 
-    /// The same for a caller that waits out an outage itself.
+    /// The same deadline with another value of `waits`. A caller that waits out an outage in its own loop passes false.
     public RetryDeadline waiting(boolean itself) {
         return new RetryDeadline(what, setting, pacing, startNanos, timeoutNanos, itself);
     }

@@ -9,10 +9,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BinaryOperator;
 
-/// Carries what another release has stored in the elements of a collection over to those of its successor.
+/// Keeps the components that another release has stored in the elements of a collection, when this release replaces the collection.
 ///
-/// Elements are matched by what this release knows of them. Once that has changed, no rule tells a changed element from another one, and a
-/// guess could give one order's coupon to the next.
+/// Elements are matched by the components that this release knows. If those have changed, no rule tells a changed element from a different
+/// one, and a guess could attach unknown components to the wrong element. Such a write is refused.
 public final class UnknownComponents {
     private UnknownComponents() {
     }

@@ -14,11 +14,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Plans which nodes the groups are to have, so that all store about as much and lead about as many. Not thread-safe.
+/// Plans the placement of Raft groups, so that all nodes store about as many bytes and lead about as many groups. Not thread-safe.
 final class Balance {
-    /// A replica moves only if its node has so many times its weight more than another, so that noise moves nothing back and forth.
+    /// A replica moves only if the loads of the two nodes differ by more than this multiple of its weight. Noise thus moves nothing back
+    /// and forth.
     private static final double GAP_MIN = 1.25;
-    /// A group counts this part of the mean group's bytes besides its own, since a small one may be busy too.
+    /// A group's weight is its bytes plus the mean group's bytes divided by this, since a small group may be busy too.
     private static final int OVERHEAD_PART = 10;
 
     private final List<Group> groups;
@@ -77,7 +78,7 @@ final class Balance {
         roomBytes.computeIfPresent(step.to, (node, room) -> room - cost(step.group, node));
     }
 
-    /// Finds other nodes for all replicas of one that shares no load.
+    /// Finds other nodes for all replicas of a node that is to keep none.
     ///
     /// @throws IllegalStateException if a replica has nowhere to go
     void vacate(int node) {
@@ -119,8 +120,8 @@ final class Balance {
         return groups.stream().filter(group -> nodes(group).getFirst() == node).toList();
     }
 
-    /// Has a node lead one group less, and one that leads at least two fewer than `count` one more. If the two share no group, the nodes
-    /// between them each pass one on.
+    /// Passes the leadership of one group from `node` to a node that leads at most `count - 2` groups. If the two share no group, each node
+    /// on a chain between them passes one leadership on.
     private boolean passLead(int node, int count, Set<Integer> visited) {
         List<Step> steps = ledBy(node).stream().filter(group -> !group.isFixed)
                 .flatMap(group -> nodes(group).stream().filter(group.able::contains).map(next -> new Step(group, node, next)))

@@ -287,7 +287,7 @@ public final class Balancer {
         return true;
     }
 
-    /// The seal of an interrupted move has to lapse first.
+    /// Retries `step` through conflicts, since the seal of an interrupted move has to lapse first.
     private void patiently(PartitionMover map, Cell cell, Runnable step) {
         Retry.Policy policy = (failure, deadline) -> failure instanceof LeaseConflictException
                 || Retry.REPEATABLE.retries(failure, deadline);

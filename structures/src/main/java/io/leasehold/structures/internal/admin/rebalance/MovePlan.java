@@ -84,7 +84,8 @@ public record MovePlan(List<Operation.Move> moves, Set<Integer> leaders, List<St
                 .toList();
     }
 
-    /// The catalogue would stand still until the missing members are back, and nothing could take the removal back.
+    /// Refuses a removal that leaves no responding majority. The catalogue would stall until the missing members are back, and the removal
+    /// could not be undone.
     ///
     /// @throws IllegalStateException if there are other active members, and no majority of them responds
     public static void requireMajorityWithout(int node, Survey survey) {
@@ -114,7 +115,7 @@ public record MovePlan(List<Operation.Move> moves, Set<Integer> leaders, List<St
                 : Optional.of("it does not respond");
     }
 
-    /// A group that is short of a working replica takes no further risk.
+    /// Describes a group for the planner. A group that is pinned, or has a replica on an unfit node, moves only to leave a drained node.
     private static Balance.Group weigh(Layout.Group group, GroupRequirements demand, Survey survey, Map<Integer, NodeAnswer.Support> well,
             Set<Integer> drained) {
         Set<Integer> able = Set.copyOf(Maps.filterValues(well,

@@ -63,7 +63,7 @@ final class LeasedTransfers implements Transfers<Store.Leasable> {
     /// It takes one round trip for each node.
     @Override
     public void write(List<Write<Store.Leasable>> writes) {
-        // Nodes returns one object for each session.
+        // ArenaSessions returns one object for each session.
         IdentityHashMap<Session, Batch> batches = new IdentityHashMap<>();
         try {
             for (Write<Store.Leasable> write : writes) {

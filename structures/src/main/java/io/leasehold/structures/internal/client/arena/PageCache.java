@@ -98,8 +98,8 @@ final class PageCache {
         }
     }
 
-    /// Makes the first page resident and returns 0, or returns how many bytes a scan has copied past the cache. That saves the scan a
-    /// copy, and the cache its contents.
+    /// Makes the first page resident and returns 0. For a bulk scan it instead copies straight into `into`, and returns how many bytes.
+    /// Bypassing the cache saves a copy, and keeps the scan from evicting the resident pages.
     private long readStored(long address, MemorySegment into, boolean isBulk) {
         int page = Pages.of(address);
         int wanted = Pages.covering(Pages.offset(address) + into.byteSize());

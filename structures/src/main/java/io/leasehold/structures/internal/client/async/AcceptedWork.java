@@ -28,12 +28,12 @@ public final class AcceptedWork {
 
     /// The operations of one handle that have not ended.
     static final int PENDING_MAX = 1 << 16;
-    /// A handle may have so much pending whatever the others have, so that one node's outage does not stop all of them.
+    /// A handle may always have so many bytes pending, even if the heap share is full. One node's outage thus does not stop all handles.
     static final long OWN_BYTES = 256 << 10;
-    /// A caller that waits for room keeps no more pending, so that its last operation begins in time on a slow link too.
+    /// A caller that waits for room blocks while more bytes than this are pending, so that its operation begins in time on a slow link.
     static final long WINDOW_BYTES = 4 << 20;
 
-    /// The timer keeps a handle for no longer after its last operation, and closing waits no longer for callbacks.
+    /// Bounds how long the timer refers to a handle after its last operation, and how long a close waits for callbacks.
     private static final long WATCH_NANOS = 1_000_000_000;
     private static final int WATCHES_PER_TIMEOUT = 4;
     private static final System.Logger LOG = System.getLogger(AcceptedWork.class.getName());
@@ -45,7 +45,8 @@ public final class AcceptedWork {
     private final Pacing pacing;
     private final LongSupplier clock;
     private final HeapShare share;
-    /// The writes that make the close throw: those that fail during it, and an importer's that nobody has asked for.
+    /// The failed writes that make the close throw: those that fail during the close, and those that were issued through `waitingForRoom()`
+    /// and whose outcome the program has not asked for.
     private final FailedWrites lost = new FailedWrites();
     /// The other failed writes that nobody has asked for. Released programs rely on a close that returns after those.
     private final FailedWrites ignored = new FailedWrites();
@@ -281,7 +282,7 @@ public final class AcceptedWork {
     /// @throws OutcomeUnknownException if writes have failed meanwhile or not ended, or if nobody has asked for an importer's failure
     public synchronized void close() {
         if (isClosed) {
-            // This caller must not close the store under the other.
+            // Another thread is closing the handle. This caller must not close the store while that thread still waits for operations.
             await(() -> hasWaited, timeoutNanos);
             return;
         }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// An operation that a caller has issued, from its admission until its future has the outcome.
 ///
-/// Whoever [begins][#tryBegin] it has it alone. That one either [pauses][#pause] it again, or notes its outcome and has [AcceptedWork] end
-/// it.
+/// The thread that [begins][#tryBegin] the operation owns it. That thread either [pauses][#pause] the operation again, or notes its outcome
+/// and has [AcceptedWork] end it.
 public final class AsyncOperation<T extends @Nullable Object> {
     /// About what an operation takes of the heap besides its keys and values.
     private static final int OVERHEAD_BYTES = 256;

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs operations at the leaders of a durable cluster, each exactly once unless it fails in doubt. Thread-safe.
 public final class ClusterClient {
-    /// A node that takes longer is probably paused or cut off, and another one leads by then. It grows with each timeout.
+    /// The timeout of the first attempt at a node; it grows after each timeout. A node that takes longer is probably paused or cut off, and
+    /// another node leads by then.
     public static final long ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
     /// The most commands that a handle has in flight. Each lane costs its groups one kept answer.
@@ -164,8 +165,8 @@ public final class ClusterClient {
             return askSince(since, place.group(), new Request.Propose(Command.repeatable(place.slot(), operation)), deadline).response();
         }
         if (hasLostWatch || isIdle(place.group())) {
-            // A waiter would send its next attempt into the silence, and end in doubt. A query just fails, and the waiter goes on.
-            // Without a recent time of the log, the group could not tell a retry from that of a command which it has forgotten.
+            // A query goes first, for two reasons. After a lost watch, a command to a silent leader would end in doubt, whereas a query
+            // just fails. And without a recent time of the log, the group could not tell a new command from the retry of a forgotten one.
             Operation query = place.group() == Place.CATALOGUE.group() ? new Operation.Find("") : new Operation.Count();
             Response _ = runSince(LogPosition.NONE, place, query, deadline);
             hasLostWatch = false;

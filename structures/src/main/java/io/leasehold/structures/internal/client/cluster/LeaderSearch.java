@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Takes one request to a group's leader, through fail-overs. Not thread-safe.
 final class LeaderSearch {
-    /// An attempt has so much longer for each byte: 4 MB a second. Sending a long request again only slows a leader that is busy with it.
+    /// Each byte of the request extends an attempt's timeout by this, which assumes 4 MB a second. Sending a long request again only slows
+    /// a leader that is busy with it.
     private static final long NANOS_PER_BYTE = 250;
-    /// A longer request costs far more than asking a node first whether it leads.
+    /// Before it sends a longer request, the client asks the node whether it leads. The question costs far less than a misdirected request.
     private static final int UNASKED_BYTES_MAX = 2 << 20;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
     private static final long PAUSE_MAX_NANOS = 40_000_000;
@@ -59,7 +60,7 @@ final class LeaderSearch {
     /// The leader according to the last node that has redirected the request.
     private int namedLeader = -1;
     private boolean isInDoubt;
-    /// It says more than the failure of another node does.
+    /// Why a leader has suspended the object, if one has. It explains a timeout better than the failure of another node does.
     private @Nullable String suspension;
     private Future<Boolean> isGone = CompletableFuture.completedFuture(false);
 
@@ -140,7 +141,7 @@ final class LeaderSearch {
         return new Response(0, NodeAnswer.Missing.GONE);
     }
 
-    /// The refusal stands, whatever becomes of this question.
+    /// Asks the node why it has answered `Full`. If the question fails, the refusal is returned without a cause.
     private NodeAnswer.Full askForCause(Request.Body refused, int bytes) {
         byte[] question = new Request(peers.cluster(), group, new Request.Shortage(refused instanceof Request.OnLocks, bytes)).encode();
         try {

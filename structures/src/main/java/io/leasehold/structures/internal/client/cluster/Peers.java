@@ -237,10 +237,10 @@ public final class Peers {
                         : Comparators.min(half, deadline.remaining())));
     }
 
-    /// It asks on the link of the request, since another link says nothing about that one.
+    /// Whether the node may still lead the group. It asks on the link that carries the request, since only that link's health matters.
     ///
-    /// The question may wait behind long responses, so other responses count instead. A group's only node need not respond at all, since a
-    /// retry could only queue up on the same link.
+    /// The response may queue behind long responses, so any other response on the link counts as well. A group's only node need not respond
+    /// at all, since a retry could only queue up on the same link.
     private boolean mayLead(int node, Links.Link link, int group, Duration timeout) {
         long responses = link.responses().get();
         try {

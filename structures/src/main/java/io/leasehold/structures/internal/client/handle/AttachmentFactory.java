@@ -28,7 +28,8 @@ public final class AttachmentFactory {
     private final RemoteHeap heap;
     private final Protection protection;
     private final LeaseTerms terms;
-    /// All memories number their leases together, so what one has cached tells the next which of its leases are old enough.
+    /// All memories of the handle number their leases from this counter. A later attachment can thus tell whether one of its leases is
+    /// older than an address that an earlier attachment has cached.
     private final AtomicLong grants = new AtomicLong();
     /// The root's node asks for sweeps in its responses to heartbeats, so an idle handle stays connected to that one node.
     private final AtomicReference<@Nullable SessionHold> atRoot = new AtomicReference<>();
@@ -65,7 +66,7 @@ public final class AttachmentFactory {
         holdAtRoot(null);
     }
 
-    /// Has a handle that the program drops [#release] too. Only a cluster's session can go idle.
+    /// Runs [#release] when `handle` has been garbage collected. Only a cluster's session can go idle, so other sessions need no cleaner.
     void releaseAfter(Object handle) {
         if (session.isOfCluster() || ReservedNames.ownerOf(heap.name()).isPresent()) {
             CLEANER.get().register(handle, this::release);

@@ -33,8 +33,8 @@ final class CallLanes {
         return find();
     }
 
-    /// A lane for a thread that may wait for another while it has this one; `null` unless half of them are left, so that such threads
-    /// cannot all wait for each other.
+    /// Returns a lane for a thread that may wait for a second lane while it holds this one. The result is `null` unless half of the lanes
+    /// stay free, so that such threads cannot deadlock.
     @Nullable Lane tryTakeSpare() {
         if (!left.tryAcquire()) {
             return null;

@@ -33,8 +33,8 @@ final class CallRoute {
     static final long PAUSE_MAX_NANOS = 50_000_000;
     private static final System.Logger LOG = System.getLogger(CallRoute.class.getName());
     private static final int SKIPPED_OPERATIONS = 16;
-    /// An update is preceded by a question if a heartbeat is overdue by half a second. A registered writer sends one every 250 ms, and a
-    /// session that only calls a complete node every second.
+    /// The client probes the node before an update if the response to a heartbeat is overdue by half a second. A registered writer sends a
+    /// heartbeat every 250 ms, and a session that only calls a complete node sends one every second.
     private static final long WRITER_SILENCE_NANOS_MAX = 750_000_000;
     private static final long QUIET_SILENCE_NANOS_MAX = 1_500_000_000;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
@@ -265,7 +265,8 @@ final class CallRoute {
         }
     }
 
-    /// Some way into an outage, or after a pause of this process, an update thus fails without effect instead of being in doubt.
+    /// Probes a node that has been silent for too long. During an outage, or after a pause of this process, an update thus fails without
+    /// effect instead of ending in doubt.
     private void requireRecentResponse() {
         if (caller.silenceNanos() <= silenceNanosMax) {
             return;

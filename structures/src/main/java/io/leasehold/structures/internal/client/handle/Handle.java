@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Gives a program one structure, through any number of sessions. Thread-safe.
 ///
-/// It makes a [HeapAttachment] when an operation needs one. It retires that when a session is replaced, when a sweep recalls it, and when
-/// it has been idle. One that has only called holds nothing, so it has no timer and stays through any rest.
+/// The handle makes a [HeapAttachment] when an operation needs one. It retires the attachment when a session is replaced, when a sweep
+/// recalls it, and when it has been idle. An attachment that has only made calls holds nothing at the node, so it has no timer and is not
+/// retired for being idle.
 ///
 /// An operation that failed without effect runs again on the next attachment. One that is in doubt does not: its block may have been swept
 /// and reused since, so remote memory no longer tells whether it took effect.

@@ -20,7 +20,8 @@ final class HeapAttachment<E extends Engine<E>> {
 
     final Memory memory;
     final E engine;
-    /// Threads count apart, so that they write no common word. One counter for both would let a sum miss an operation in flight.
+    /// Adders keep threads from contending for one word. Entries and exits have separate adders, since the sum of a single adder that goes
+    /// up and down could miss an operation in flight.
     private final LongAdder entered = new LongAdder();
     private final LongAdder left = new LongAdder();
     private volatile boolean isRetired;
@@ -53,7 +54,7 @@ final class HeapAttachment<E extends Engine<E>> {
         }
     }
 
-    /// Returns whether it is retired. If not, whoever retires it sees the count.
+    /// Increments `counter`, and returns whether the attachment is retired. If it is not, the thread that retires it sees the increment.
     private boolean countAndAsk(LongAdder counter) {
         counter.increment();
         VarHandle.fullFence();

@@ -38,14 +38,14 @@ public final class ClusterLocks {
     /// Waiters must leave a session enough calls for its holders and its structures.
     private static final int WAITERS_MAX = Caller.CALLS_MAX / 4;
     private static final Duration WAIT = Duration.ofSeconds(1);
-    /// A value refers to its key, so only the handles keep it.
+    /// The values are weak too, because each refers to its key. Only the handles of locks keep a value reachable.
     private static final ConcurrentMap<Session, ClusterLocks> OF_SESSION = new MapMaker().weakKeys().weakValues().makeMap();
 
     private final Session session;
     private final Pacing pacing;
     private final Semaphore places = new Semaphore(WAITERS_MAX, true);
     private final AtomicBoolean hasWarned = new AtomicBoolean();
-    /// Each cluster has its own, so that a silent one costs no hold on another.
+    /// Each cluster has its own renewal threads, so that an unresponsive cluster cannot delay the renewals of locks in another.
     private final Workers renewers = Workers.overflowing(Threads.WORKERS_MAX, true);
     private volatile ClusterClient client;
     /// A cluster that has granted a replicated lock never returns to unreplicated ones.
@@ -103,8 +103,8 @@ public final class ClusterLocks {
         return answer instanceof NodeAnswer.Data;
     }
 
-    /// Forgets the known members if the session's own addresses lead to a leader, and returns whether they do. A lock cannot be opened
-    /// anew, so it must find a cluster that was replaced as a whole.
+    /// Forgets the known members if the session's own addresses lead to a leader, and returns whether they do. A program cannot reopen a
+    /// client's shared lock, so the lock itself must find a cluster whose members were all replaced.
     boolean startOver(TimeLimit limit) {
         ClusterClient fresh = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
         try {

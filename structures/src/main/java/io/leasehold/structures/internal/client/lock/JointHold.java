@@ -19,7 +19,7 @@ public final class JointHold implements Hold {
         this.needsNode = needsNode;
     }
 
-    /// Adds the cluster's lock to the node's, or releases that.
+    /// Attempts the cluster's lock while the caller holds the node's lock. If the attempt fails, it releases the node's lock.
     ///
     /// @param needsNode whether the hold is lost with the node's lock
     public static Optional<Hold> begin(Hold atNode, boolean needsNode, Supplier<Optional<? extends Hold>> attempt) {

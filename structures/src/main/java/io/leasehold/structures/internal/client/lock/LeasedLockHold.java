@@ -45,7 +45,8 @@ public final class LeasedLockHold implements Hold {
     /// A waiter may have the free cell for so long, and looks for an interrupt as often.
     static final Duration WAIT = Duration.ofMillis(250);
     private static final int CHANGES_PER_LIFE = 4;
-    /// A change of cells may come late by most of a lease's life, but one that stood still half-way would block all later ones.
+    /// These threads switch holds from one cell to the other. A switch may start late by most of a lease's life, so it can queue. But a
+    /// switch that stalled halfway would block all later ones.
     private static final Workers MOVERS = Workers.queueing(16);
 
     private final Cells cells;
@@ -104,7 +105,7 @@ public final class LeasedLockHold implements Hold {
         return Comparators.min(LIFE, node.maxTerm());
     }
 
-    /// A contender that stood still with one cell would keep the holder from changing to it.
+    /// Contends off the carriers of virtual threads. A contender that stalled with one cell would keep the holder from switching to it.
     private static Optional<LeasedLockHold> contendOffCarrier(Cells cells, Duration timeout, InstantSource wallClock) {
         return Threads.offCarrier(Threads.waiter("leasehold-lock-attempt"), () -> contend(cells, timeout, wallClock));
     }

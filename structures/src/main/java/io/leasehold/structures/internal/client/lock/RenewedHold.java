@@ -43,7 +43,7 @@ final class RenewedHold implements Hold {
 
         void release(RetryDeadline deadline);
 
-        /// Whether the client knows of nothing but time that has ended it.
+        /// Returns false if the client knows that the claim has ended for another reason than the end of its term.
         default boolean isIntact() {
             return true;
         }

@@ -4,7 +4,8 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.format.map.MapTraits;
 
-/// Holds the traits that a handle asks of a map. One that it has to create again gets those of the last that it opened. Thread-safe.
+/// Holds the traits that a handle requires of a map. A map that the handle re-creates gets the traits of the last map that the handle
+/// opened. Thread-safe.
 final class WantedTraits {
     private final boolean isStrict;
     private final CacheSettings stated;

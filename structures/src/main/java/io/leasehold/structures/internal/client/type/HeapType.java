@@ -14,7 +14,7 @@ public interface HeapType extends StructureType {
     /// What tells the roots of one kind from those of others.
     ///
     /// @param format the first word, which a creator writes last; its lowest byte is a version
-    /// @param bytes the lengths that only this kind has, since they tell it until then
+    /// @param bytes the root lengths that only this kind has; they identify the kind until the first word is written
     /// @param terms of the leases on the heap
     record Root(long format, Range<Long> bytes, LeaseTerms terms) {
         public boolean claims(long firstWord, long rootBytes) {

@@ -90,7 +90,7 @@ record HomeSearch(Opener client, AccessPolicy.Kind kind, String name, TimeLimit 
         }
     }
 
-    /// Both may hold data that programs rely on, so neither is refused.
+    /// Warns that both the cluster and a node have the name. Both structures may hold data that programs rely on, so neither is refused.
     private void warnOfTwins(List<Integer> owners, String chosen) {
         LOG.log(System.Logger.Level.WARNING, "both the cluster and the nodes " + owners + " have a structure '" + name + "', and this"
                 + " client uses " + chosen + ". Dump and destroy a node's own through the address of that node alone");

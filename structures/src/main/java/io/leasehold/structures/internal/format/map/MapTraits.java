@@ -90,7 +90,6 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
                 value -> value != 0);
     }
 
-    /// The calls of a builder that give these traits.
     // The generated methods would take 15 ms to link, when a client opens its first map.
     @Override
     public boolean equals(@Nullable Object other) {
@@ -104,6 +103,7 @@ public record MapTraits(boolean isManaged, long maximumSize, long maximumBytes, 
         return Objects.hash(isManaged, maximumSize, maximumBytes, afterWriteNanos, afterAccessNanos, revision);
     }
 
+    /// The calls of a builder that give these traits.
     @Override
     public String toString() {
         return !isCache() ? (isManaged ? "events()" : "no events")

@@ -102,7 +102,7 @@ public final class ViewLookup {
                 : MapRoot.entrySubtable(wordAt(MapRoot.entryAddress(table, HashBits.suffix(hash, (int) depth))));
     }
 
-    /// A word that the view lacks leads out of every heap.
+    /// Reads a word. If the view lacks the word, the result is a value that points outside every heap.
     private long wordAt(long address) {
         Space space = rootSpace != null && rootSpace.holds(address, Long.BYTES) ? rootSpace : view.find(address, Long.BYTES);
         long word = space == null ? UNREADABLE : space.bytes().getLong(space.at(address));

@@ -7,14 +7,14 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.node.map.ResidentMap;
 import java.util.function.BooleanSupplier;
 
-/// Empties a chunk that a cache gives back to its node. The entries there are no colder than others, so it moves them into the room that
-/// the coldest leave. Readers' leases may hold that room for a while. It then moves only entries that have been read, into fresh memory,
-/// and evicts the rest. Not thread-safe.
+/// Empties a chunk that a cache gives back to its node. The chunk's entries are no colder than others, so the cache evicts its coldest
+/// entries and moves the chunk's entries into their blocks. While readers' leases still hold those blocks, it moves only entries that have
+/// been read, into fresh memory, and evicts the rest. Not thread-safe.
 final class Evacuation implements BooleanSupplier {
     /// The cache serves nobody during a step.
     private static final int STEP_ENTRIES = 128;
     private static final int STEP_GRANULES = 8192;
-    /// An entry of the same size leaves a block that is at hand at once.
+    /// Bounds the evictions for one move. Evicting an entry of the same size frees a block that can be reused at once.
     private static final int EVICTIONS_PER_MOVE = 4;
     private static final int FRESH_PART = 4;
 

@@ -84,7 +84,8 @@ public final class EventLog {
         }
     }
 
-    /// Comes when the changes are in the map, since a reader that has had an event must find its change there.
+    /// Makes the added events visible to readers. Call it once the changes are in the map, since a reader that has seen an event must find
+    /// its change there.
     public synchronized void publish() {
         last += unpublished;
         unpublished = 0;

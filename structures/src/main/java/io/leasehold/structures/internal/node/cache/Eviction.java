@@ -17,7 +17,7 @@ final class Eviction {
     /// What an entry takes of the Java heap, and what a place for one takes in Caffeine's table and sketch, which never shrink.
     private static final int ENTRY_BYTES = 168;
     private static final int PLACE_BYTES = 24;
-    /// It starts over when only this part of many places is in use.
+    /// The table is rebuilt when it is large, and fewer than one in so many of its places are in use.
     private static final int SPARSE_PART = 8;
     private static final int SPARSE_PLACES_MIN = 1024;
 
@@ -33,7 +33,7 @@ final class Eviction {
     private long places;
     /// Caffeine's bound, which is below the cache's own while the node is full.
     private long maximum;
-    /// What the charge has yet to be told. An entry that takes the place of another then costs no update.
+    /// The change in bytes that has not been added to the charge yet. An entry that replaces another thus costs no update.
     private long unchargedBytes;
 
     /// An entry that the cache keeps.
@@ -151,7 +151,7 @@ final class Eviction {
 
     void put(long hash, Tracked entry) {
         boolean _ = shrink();
-        // Two for one, so that it gets back within its room.
+        // Evicts up to two entries for each new one, so that the cache returns to within its share of the Java heap.
         for (int i = 0; i < 2 && charge.mustShrink(); i++) {
             chooseColdest();
         }

@@ -4,7 +4,8 @@ import io.leasehold.structures.internal.format.map.MapTraits;
 
 /// Computes when the entries of a managed map expire. Times are those of the node's clock, and 0 stands for never.
 record Lifetimes(MapTraits traits) {
-    /// A block holds its expiry and never changes, so a read has to copy it. This slack spares all but 16 reads of each idle period that.
+    /// A block holds its expiry and is immutable, so a read that postpones the expiry has to copy the block. Each expiry gets a slack of a
+    /// sixteenth of the time of expiry after access, so that at most 16 reads in that time make a copy.
     private static final int SLACK_PART = 16;
 
     /// When an entry that is written now expires however often it is read.

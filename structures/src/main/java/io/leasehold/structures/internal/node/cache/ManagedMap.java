@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// [#tryStore] or [#tryRemove], and [#finishWrite], which moves on to other keys.
 public final class ManagedMap {
     static final int ATTEMPTS_MAX = 48;
-    /// Memory that readers' leases hold comes back about so much later. Meanwhile a cache evicts no more than this part for it.
+    /// Memory that readers' leases hold comes back after about this time. Within it, a cache evicts only about a sixteenth of its bytes for
+    /// memory that has not come back.
     private static final long RECLAIM_NANOS = 2_000_000_000;
     private static final int RECLAIM_PART = 16;
     /// Single holes would each cost a request to the control thread.
@@ -37,7 +38,7 @@ public final class ManagedMap {
     private Lifetimes lifetimes;
     /// `null` unless it is a cache.
     private final @Nullable Eviction eviction;
-    /// Has the index of expiry, and of a cache all that it knows of its entries.
+    /// Accounts for the Java heap that the index of expiry takes, and a cache's records of its entries.
     private final Charge charge;
     private final ExpiryIndex expiries;
     private boolean hasMemory;
@@ -294,7 +295,7 @@ public final class ManagedMap {
         return lifetimes.deadlineOf(lifeNanos, nowNanos);
     }
 
-    /// A cache evicts for it instead.
+    /// Declines the write if the Java heap has no room for another time to live. A cache evicts instead.
     private void requireRoomForExpiry() {
         if (eviction == null && !memory.payer().mayStore(ExpiryIndex.ENTRY_BYTES) && !expiries.has(map.hash())) {
             throw declined(DeclineReason.NO_MEMORY, new Declined("the Java heap has no room for another time to live"));

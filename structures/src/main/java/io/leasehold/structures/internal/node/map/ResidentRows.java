@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs the resident engine of a replica's table on the applier's own thread, without a call. That needs the software fabric. Each method
 /// may leave its work to the one-sided engine. Not thread-safe.
 public final class ResidentRows {
-    /// A row that needs so many splits is left.
+    /// After so many attempts, as for a row that needs many splits, the row is left to the one-sided engine.
     private static final int ATTEMPTS_MAX = 48;
     /// The applier waits while a scan reads one subtable.
     private static final int SCANNED_BYTES_MAX = 1 << 20;
@@ -129,8 +129,8 @@ public final class ResidentRows {
         });
     }
 
-    /// Returns the keys and rows of the next subtable, in turns. It returns `null` at the end, and where it leaves the rest of the scan to
-    /// the one-sided engine.
+    /// Returns the keys and rows of the next subtable, each key followed by its row. It returns `null` at the end, and where it leaves the
+    /// rest of the scan to the one-sided engine.
     public @Nullable List<byte[]> scanNext() {
         List<byte[]> keysAndRows = new ArrayList<>();
         boolean hasRead = position < 1 << HashBits.DEPTH_MAX && visit(view -> {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class Lanes {
     private static final int LANE_BYTES = 64;
     private static final int ROUNDING_BYTES = 64;
-    /// A longer response goes to the [KeptResponses], as does any that is not short while the Java heap is.
+    /// A longer response goes to the [KeptResponses]. So does a response of medium length while the Java heap is nearly full.
     private static final int REUSED_BYTES_MAX = 5 << 10;
     private static final int AMPLE_PART = 8;
 

@@ -161,7 +161,8 @@ final class ServedStructure implements Resident {
         readers.noteQuery(Objects.requireNonNull(service));
     }
 
-    /// As [#query] without the locks, which a client needs that has yet to take its responses. See [Client#tryRead].
+    /// As [#query], without the locks. It returns false for a client whose unsent responses have filled its buffers, since that case needs
+    /// the locks. See [Client#tryRead].
     boolean tryRead(ByteBuffer operations, Payer caller, GrowingBuffer response) {
         return (caller.bufferedBytes() == 0 || caller.mayBuffer(0)) && readers.tryRead(operations, response);
     }

@@ -46,7 +46,7 @@ final class ResidentClaims {
     private static final class Claim {
         final long segment;
         final int position;
-        /// The word as it was seen last, and the time by which it had been seen first.
+        /// The claim's word as it was last read, and the time at which the node first saw that value.
         long hold;
         long seenNanos;
 

@@ -6,13 +6,14 @@ import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 
-/// Tells the length of a queue from its two ends, while it is sure that every element between them waits. Not thread-safe.
+/// Computes the length of a queue from its two ends, as long as every element between them is known to wait. Not thread-safe.
 ///
-/// Whoever removes an element from the middle marks the first one before that; see `Removal`. So once the node has seen all slots free,
-/// they stay so for as long as it finds the first one free, and takes each element itself. Acknowledged delivery has no such marks.
+/// A client that removes an element from the middle first marks the element at the head; see `Removal`. So once the node has seen all slots
+/// free, they stay free for as long as the node finds the head's slot free, and takes each element itself. Acknowledged delivery has no
+/// such marks.
 final class ResidentLength {
     static final int UNKNOWN = -1;
-    /// Their words are as long as the longest element of a call.
+    /// The most slots that one call checks. Together they are as long as the longest element of a call.
     private static final int SLOTS_MAX = QueueProtocol.ELEMENT_BYTES_MAX / QueueSlot.BYTES;
     private static final int PAGE_SLOTS = 256;
 

@@ -183,7 +183,7 @@ final class ResidentSegments {
         return holds(segment) && SegmentLayout.distance(segment, memory.word(memory.root() + QueueShape.HEAD_AT)) >= 0;
     }
 
-    /// Gives back the block of a run of which one CAS has taken `count` elements, unless that is done with its segment.
+    /// Gives back the block of a heavy run if one CAS has taken all its elements. Any other block is given back with its segment.
     void retireIfHeavy(long segment, long run, int count) {
         if (count == QueueSlot.runCount(run) && QueueSlot.isHeavy(run)) {
             retireBlock(segment, run);

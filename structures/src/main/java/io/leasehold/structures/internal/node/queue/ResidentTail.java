@@ -62,7 +62,7 @@ final class ResidentTail {
         return 0;
     }
 
-    /// Otherwise it reserves the memory, after which the tail may be elsewhere.
+    /// Returns whether the memory is at hand. If it is not, this reserves the memory, and the tail may have moved meanwhile.
     private boolean isAtHand(HeapKind kind, int bytes) {
         if (memory.has(kind, bytes)) {
             return true;

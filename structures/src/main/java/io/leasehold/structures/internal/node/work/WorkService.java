@@ -30,7 +30,8 @@ public final class WorkService implements Service {
         memory.read(memory.root(), root, 0, root.length);
         startNanos = memory.nanos();
         charge = memory.payer().charge(Purpose.JOBS, memory.name());
-        // Consumers tell jobs apart by their ids, also from those of an earlier queue of the name. No queue takes a job a nanosecond.
+        // Ids start at the node's clock, so that they differ from those of an earlier queue of this name. No queue takes one job per
+        // nanosecond, so the ids cannot overtake the clock.
         state = new WorkState(WorkRoot.decode(memory.name(), MemorySegment.ofArray(root)), startNanos & (Long.MAX_VALUE >> 1));
     }
 

@@ -2,7 +2,7 @@ package io.leasehold.structures.internal.protocol.map;
 
 /// Describes one call of [ManagedProtocol] on a key.
 ///
-/// @param number a claim's token or a time, as the constant for `code` says
+/// @param number a claim's token or a time in nanoseconds, depending on `code`; the protocol's constant for each code says which
 /// @param lifeNanos of a value; 0 for the cache's own
 @SuppressWarnings("ArrayRecordComponent") // The bytes are not copied, and no code compares calls.
 public record KeyCall(byte code, long number, long lifeNanos, byte[] key, byte[] value) {

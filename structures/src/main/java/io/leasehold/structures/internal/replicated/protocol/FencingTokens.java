@@ -5,12 +5,13 @@ import java.util.concurrent.TimeUnit;
 
 /// Relates the tokens of replicated locks to the time of the catalogue's log, which they follow.
 public final class FencingTokens {
-    /// A restore gets over a clock that was wrong by up to so much, as by a time zone or a day.
+    /// A restore keeps tokens increasing despite a clock that was wrong by up to so much, as by a time zone or a day.
     public static final Duration CLOCK_ERROR_MAX = Duration.ofHours(25);
     /// What an operator does about tokens that are further ahead.
     public static final String REMEDY = "run `leasehold members token-floor N` with the greatest token that any resource has seen";
 
-    /// The token of an unreplicated lock is some client's time in microseconds. These lie 142 years ahead of that, and still fit a double.
+    /// The token of an unreplicated lock is some client's time in microseconds. This offset puts replicated tokens 142 years ahead of that
+    /// time, where they still fit a double.
     private static final long BASE = 1L << 52;
 
     private FencingTokens() {

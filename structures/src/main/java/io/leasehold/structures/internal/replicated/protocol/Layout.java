@@ -33,10 +33,10 @@ public record Layout(long cluster, long version, List<Member> members, List<Grou
     /// A Raft group, which serves many structures.
     ///
     /// @param replicas how many nodes it should have
-    /// @param nodes those that it is to have; the first should lead it
-    /// @param holders those that may have it now, which includes nodes that it is moving from
-    /// @param founders those that it began with
-    /// @param slots above all that it has given out
+    /// @param nodes the nodes that are to hold the group; the first should lead it
+    /// @param holders the nodes that may hold the group now, including nodes that it is moving from
+    /// @param founders the members with which the group began
+    /// @param slots a number above every slot that the group has given out
     public record Group(int id, int replicas, List<Integer> nodes, List<Integer> holders, List<Member> founders, int slots) {
         /// Whether a node that it is to leave may still have it.
         public boolean isMoving() {

@@ -16,7 +16,8 @@ public sealed interface NodeAnswer {
     record Unsure() implements NodeAnswer {
     }
 
-    /// The group has forgotten lanes that were used after the time that the command has seen, and so did not run it.
+    /// The group has not run the command, because it cannot rule out a duplicate: it has forgotten lanes that were used after the command's
+    /// `seenMicros`.
     record Forgotten() implements NodeAnswer {
     }
 

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/// Says what a command does, to the catalogue or to one structure. Each comment names the [NodeAnswer], which may always be a refusal
-/// instead.
+/// Says what a command does, to the catalogue or to one structure. The comment of each operation names the [NodeAnswer] that it gets on
+/// success. Any operation may get a refusal instead.
 @SuppressWarnings("ArrayRecordComponent") // Values have up to 64 MiB, so they are not copied; no code compares operations.
 public sealed interface Operation {
     /// An answer with several values ends before the one that would take it past this length, and clients cut their commands alike.

@@ -25,7 +25,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
         this(cluster, group, body, Premise.NONE);
     }
 
-    /// What is asked for. Each comment names the [NodeAnswer].
+    /// What a request asks for. The comment of each kind names the [NodeAnswer] that it gets.
     public sealed interface Body {
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The asynchronous changes that leave together, and how each of them ends. It has one step for each key. Not thread-safe.
 final class ChangeBatch<K, V> {
-    /// Each read of a fold gets a copy of the value at the same time.
+    /// Bounds the reads that are folded into one step, since each gets its own copy of the value at the same time.
     private static final int FOLDED_READS_MAX = 64;
 
     private final AcceptedWork work;

@@ -66,7 +66,7 @@ final class KeyLine<K, V> implements Comparable<KeyLine<K, V>> {
         return hash;
     }
 
-    /// A hash table stays quick by this if somebody chooses keys that collide.
+    /// Keeps a hash table of lines fast even if somebody chooses keys whose hashes collide.
     @Override
     public int compareTo(KeyLine<K, V> other) {
         return Arrays.compare(key, other.key);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 sealed interface KeyTurn<K, V> {
     AsyncOperation<?> operation();
 
-    /// One that can share a batch.
+    /// An operation that can share a batch.
     record OfChange<K, V, T extends @Nullable Object>(AsyncOperation<T> operation, K key, Change<V> change, Function<Change<V>, T> result)
             implements KeyTurn<K, V> {
         void succeed() {
@@ -20,12 +20,12 @@ sealed interface KeyTurn<K, V> {
         }
     }
 
-    /// One whose function leads from the value to the next, with `null` for none.
+    /// An operation whose function maps the present value to the next, with `null` for an absent entry.
     record OfRemapping<K, V>(AsyncOperation<@Nullable V> operation, String name, K key, UnaryOperator<@Nullable V> function)
             implements KeyTurn<K, V> {
     }
 
-    /// One that runs by itself, once it is the first in the lines of all its keys.
+    /// An operation that runs by itself, once it is the first in the lines of all its keys.
     ///
     /// @param missing in how many lines it is not the first yet
     record OfJob<K, V>(AsyncOperation<?> operation, AsyncWorkers.Job job, AtomicInteger missing) implements KeyTurn<K, V> {

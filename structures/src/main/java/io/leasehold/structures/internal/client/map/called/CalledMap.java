@@ -73,7 +73,8 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
         }
     }
 
-    /// The changes behind one that a full node has refused may need no memory, or less. Returns the failure of the batch.
+    /// Runs the changes that follow a change which a full node has refused, since they may need less memory or none. Returns the failure of
+    /// the batch.
     private RuntimeException runOthers(List<K> keys, List<Change<V>> changes, int refused, int end, CapacityException first) {
         RuntimeException failure = first;
         for (int i = refused + 1; i < Math.min(end, refused + TOGETHER); i++) {

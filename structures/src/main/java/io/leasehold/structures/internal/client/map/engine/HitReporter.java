@@ -28,7 +28,7 @@ final class HitReporter<K, V> {
     private static final int BATCH_HITS = 256;
     private static final long DELAY_NANOS = 20_000_000;
     private static final long SAMPLE_NANOS = 250_000_000;
-    /// Half of the slack that the node gives an idle entry.
+    /// A report waits at most the time of expiry after access divided by this, which is half of the slack that the node adds to that time.
     private static final int IDLE_PART = 32;
     private static final int FAILURES_MAX = 50;
     private static final long RETRY_NANOS = 200_000_000;

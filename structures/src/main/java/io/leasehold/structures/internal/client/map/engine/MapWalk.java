@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Scans one map or partition, on the path of its attachment. It goes on in the copy to which a partition has moved. Not thread-safe.
 public final class MapWalk<K, V> {
     private final CalledScan<K, V> called = new CalledScan<>();
-    /// Once the node has declined a page, this takes over. It stops at places that no page can name.
+    /// Takes over for good once the node has declined a page, since it may stop at a place that no page's position can express.
     private @Nullable MapScan<K, V> oneSided;
     private @Nullable Directory directory;
 

@@ -19,13 +19,13 @@ final class Flight {
     private static final Map<Thread, Flight> AWAITED = new ConcurrentHashMap<>();
 
     final Key key;
-    /// Of its claim at the node; 0 if it has none, and so cannot store its value.
+    /// The token of this load's claim at the node; 0 if the load has no claim, and so cannot store its value.
     final long token;
     /// Orders the beginnings of a client's flights.
     final long sequence;
     /// Whether the loader has told the node its result itself. Only the owner uses this and the next.
     boolean isSettled;
-    /// Of its value: 0 for the cache's own, and negative if its outcome is neither stored nor shared.
+    /// The time to live of the loaded value: 0 for the cache's own, and negative if the outcome is neither stored nor shared.
     long lifeNanos;
     private final Thread owner = Thread.currentThread();
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();

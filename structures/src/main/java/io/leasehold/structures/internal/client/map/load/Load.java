@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class Load<K, V> {
     private static final long PAUSE_MIN_NANOS = 250_000;
     private static final long PAUSE_MAX_NANOS = 50_000_000;
-    /// Processes cannot share a failure. Each would otherwise wait for the failures of all that come before it.
+    /// After it has waited for so many claims of other callers, a caller loads without a claim. Processes cannot share a loader's failure,
+    /// so each would otherwise wait for all earlier processes to fail in turn.
     private static final int FOREIGN_CLAIMS_MAX = 2;
 
     private final CacheCalls<K, V> calls;

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 final class Refresher<K, V> {
     private static final System.Logger LOG = System.getLogger(Refresher.class.getName());
     private static final int KEYS_MAX = 1 << 16;
-    /// A later read starts what finds no place.
+    /// Bounds the refreshes that run at once. A refresh that is skipped at this bound is left to a later read.
     private static final int RUNNING_MAX = 1024;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final Hasher64 HASHER = Hashing.xxh3_64();

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 /// Renews the claims of a handle's loaders together, for as long as there are any. Thread-safe.
 final class Renewer {
     private final CacheCalls<?, ?> calls;
-    /// Each says whether it is still wanted.
+    /// The loads that have claims, each with a test of whether its claim should still be renewed.
     private final Map<Flight, BooleanSupplier> claimed = new ConcurrentHashMap<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
 

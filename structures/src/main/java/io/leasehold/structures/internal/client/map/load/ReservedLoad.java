@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// If another caller has the claim, this one shares its token instead of waiting. A write ends the claim for both, and the first value
 /// that comes is stored.
 public final class ReservedLoad<V> {
-    /// The collector may never find one that its caller has dropped.
+    /// Renewals stop after this time, since the garbage collector may never find a reservation that its caller has dropped.
     private static final long LIFE_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final CacheCalls<?, V> calls;

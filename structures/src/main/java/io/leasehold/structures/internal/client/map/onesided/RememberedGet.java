@@ -13,8 +13,8 @@ import io.leasehold.structures.internal.memory.LittleEndian;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// One get of a key whose place is remembered, alone or in a batch: READ the block, and the slot behind it. If the slot still holds the
-/// word that was remembered, the block was the entry when the slot was read. For one thread; reused from key to key.
+/// Runs one get of a key whose slot address is cached, alone or in a batch. It posts a READ of the block, and then a READ of the slot. If
+/// the slot still holds the cached word, the block was the key's entry when the slot was read. Not thread-safe; reused from key to key.
 final class RememberedGet<K, V> {
 
     private final MapContext<K, V> context;
@@ -32,8 +32,8 @@ final class RememberedGet<K, V> {
         image = new BlockImage<>(context.codecs(), context.hasher());
     }
 
-    /// Whether the gets of a handle need no [MapOperation]. Only that knows a near cache, and looks again when one of several nodes is
-    /// away.
+    /// Whether the gets of a handle can do without a [MapOperation]. Only that class supports a near cache, and retries when one of several
+    /// nodes is unreachable.
     static boolean suits(MapContext<?, ?> context) {
         return !context.near().isOn() && !context.memory().isSpread();
     }
@@ -133,7 +133,7 @@ final class RememberedGet<K, V> {
         context.locations().remove(tag);
     }
 
-    /// Lets go of what has become long.
+    /// Releases the buffers that have grown long.
     void end() {
         image.trim();
         view.trim();

@@ -12,10 +12,10 @@ import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import org.jspecify.annotations.Nullable;
 
-/// The usual get of one key, in a straight line: at its remembered place, or else through its buckets.
+/// The fast path of a get of one key: it reads at the cached slot address, or else through the key's buckets.
 ///
-/// It makes one attempt, by the rules of [MapOperation], and leaves to that whatever needs another: a directory that is behind, a lease
-/// that has ended or is too young, or a damaged block. For one thread; reused from key to key.
+/// It makes one attempt, by the rules of [MapOperation], and leaves to that class whatever needs another: a stale directory, a lease that
+/// has ended or is too young, or a damaged block. Not thread-safe; reused from key to key.
 final class ShortGet<K, V> {
 
     private static final System.Logger LOG = System.getLogger(ShortGet.class.getName());

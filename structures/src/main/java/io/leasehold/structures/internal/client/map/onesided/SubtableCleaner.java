@@ -18,7 +18,7 @@ import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.lang.foreign.MemorySegment;
 
-/// Removes the entries of a subtable that have expired, by one-sided verbs. For one thread.
+/// Removes the entries of a subtable that have expired, by one-sided verbs. Not thread-safe.
 public final class SubtableCleaner {
     private static final int GROUP = 64;
 
@@ -116,7 +116,7 @@ public final class SubtableCleaner {
         long sum = 0;
         for (int i = 0; i < count; i++) {
             long word = subtable.words()[positions[i]];
-            // One of unknown outcome is left: if it was removed, its block is left to a sweep.
+            // A CAS of unknown outcome is not counted. If it has removed the entry, a sweep frees the block.
             if ((failure == null || access.executed(steps[i])) && access.previous(steps[i]) == word) {
                 memory.retire(HeapKind.DATA, SlotWord.address(word), blockBytes[i]);
                 removed[MapRoot.counter(SlotWord.fingerprint(word))]++;

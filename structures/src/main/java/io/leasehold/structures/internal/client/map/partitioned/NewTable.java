@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
 ///
 /// @param now has open sessions
 public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
-    /// With so many, two to six nodes each get within a fifth of their share.
+    /// With at least so many partitions, each node of a cluster of two to six gets within a fifth of its even share.
     private static final int PARTITIONS_MIN = 15;
     private static final Duration TERM = Duration.ofSeconds(2);
 

@@ -177,7 +177,7 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
         current = null;
     }
 
-    /// Opens it if it is not open where it is, so that its janitor runs. It makes one attempt.
+    /// Opens the partition at its present node unless it is open there, so that its janitor runs. It makes one attempt.
     void visit() {
         Handle<MapEngine<K, V>> known = current;
         if (known != null && !known.isLive()) {

@@ -78,8 +78,8 @@ public final class PartitionTable {
         return traits().dividedBy(image.count());
     }
 
-    /// Sets what is stated of a cache in the copies whose nodes respond, and in the root. Rivals begin at the same copy, so that decides
-    /// which of them has to start over.
+    /// Applies the stated settings of a cache to the root, and to the copies of the table whose nodes respond. Concurrent clients begin at
+    /// the same copy, so that copy decides which of them has to start over.
     public void revise(CacheSettings stated, RetryBudget budget) {
         boolean hasChanged = false;
         while (!stated.applyTo(traits()).equals(traits())) {
@@ -194,7 +194,8 @@ public final class PartitionTable {
         image.with(traits()).writeCopy(copy, TableImage.read(copy), cells());
     }
 
-    /// Has a partition's node record that it has it, before this client writes there. The previous node may die before the mover does so.
+    /// Records the cell in the table's copy at the partition's new node, before this client writes there. The previous node may die before
+    /// the mover has recorded the cell.
     public void confirm(Cell cell) {
         if (!cell.equals(image.cell(cell.index()))) {
             try {

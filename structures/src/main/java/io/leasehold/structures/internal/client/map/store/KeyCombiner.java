@@ -23,7 +23,7 @@ final class KeyCombiner<V> {
     private volatile int losses;
     /// The latest group that has not ended.
     private @Nullable Group<V> latest;
-    /// Opens when the caller ends who runs alone to learn the tail.
+    /// Opens when the probe ends. A probe is a caller that runs alone to learn the tail.
     private @Nullable CountDownLatch probe;
     private volatile @Nullable Commit<V> lastCommit;
 

@@ -162,7 +162,8 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
         return removeByScan(() -> removeEach(this, entry -> filter.test(entry) && removeUnchanged(entry)));
     }
 
-    /// A scan meets neither the keys that are being loaded, nor those that only the near cache still has.
+    /// Also ends the loads in progress and clears the near cache, since a scan meets neither keys that are being loaded nor keys that only
+    /// the near cache still has.
     private boolean removeByScan(BooleanSupplier removal) {
         MapStore<K, V> map = store.get();
         try {

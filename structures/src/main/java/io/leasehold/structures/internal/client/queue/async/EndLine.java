@@ -37,7 +37,7 @@ final class EndLine<R extends Request> {
     /// Has the pipeline's thread come by; it takes the monitor.
     private final Runnable wake;
     private final SequencedMap<AsyncOperation<?>, R> line = new LinkedHashMap<>();
-    /// Those that give up unless the next attempts reach them.
+    /// The operations whose timeout has run out. They give up unless the next attempts serve them.
     private final List<R> impatient = new ArrayList<>();
     private final List<R> fresh = new ArrayList<>();
     private boolean isDue;
@@ -178,7 +178,7 @@ final class EndLine<R extends Request> {
         }
     }
 
-    /// Ends those that do not wait, or no longer, and has the others woken in time.
+    /// Ends the operations that do not wait or whose timeout has run out, and arranges for the others to be woken in time.
     private void turnAway(int expired, @Nullable Throwable outage, Completions completions) {
         long nowNanos = work.nowNanos();
         outageNanos = isInOutage ? outageNanos : nowNanos;

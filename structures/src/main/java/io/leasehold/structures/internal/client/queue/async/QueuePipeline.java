@@ -138,7 +138,8 @@ public final class QueuePipeline<E> {
         completions.run();
     }
 
-    /// A later element would otherwise follow a gap, or overtake one that is still on its way.
+    /// Fails the pending offers after an offer has ended in doubt. A later element would otherwise follow a gap, or overtake an element
+    /// that is still in flight.
     private void failOffers(Throwable doubt, Completions completions) {
         offers.failAll(() -> work.behindDoubt(doubt), completions);
         issued.stream().filter(Issued::puts)

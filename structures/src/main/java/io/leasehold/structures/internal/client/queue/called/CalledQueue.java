@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 public final class CalledQueue<E> implements QueuePath<E> {
     /// One `take` makes so many calls at most, so that its caller gets the elements in time.
     private static final int TAKES_MAX = 8;
-    /// The node holds the `take` of a busy consumer for about as long as any may be in flight. It cannot tell that a host has failed, so a
-    /// longer wait would hand elements to consumers that are gone.
+    /// The node holds back the `take` of a busy consumer for about as long as any request may be in flight. The node cannot tell that a
+    /// consumer's host has failed, so a longer wait would hand elements to consumers that are gone.
     private static final long HOLD_NANOS = 500_000;
     /// A place with the word that is expected there.
     private static final int SLOT_BYTES = QueueProtocol.PLACE_BYTES + Long.BYTES;
@@ -104,7 +104,8 @@ public final class CalledQueue<E> implements QueuePath<E> {
         return rest.get().put(elements, published);
     }
 
-    /// It encodes the next part while the node puts one. Only one is in flight, since the next would overtake what the node leaves of it.
+    /// Encodes the next part while the node puts the present one. Only one part is in flight: if the node put only some of its elements,
+    /// the next part would overtake the rest.
     private Put upload(List<E> elements, AtomicInteger published) {
         Upload<E> upload = new Upload<>(link, elements, published.get(), this::encode);
         Upload.Part ahead = null;

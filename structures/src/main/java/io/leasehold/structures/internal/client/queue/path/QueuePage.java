@@ -4,7 +4,8 @@ import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.List;
 
-/// The next elements of an iteration, and the slot where it goes on. That lies in segment 0 at the end, and also before the first page.
+/// The next elements of an iteration, and the slot at which the iteration continues. Segment 0 stands for the end of the iteration, and
+/// also for its start.
 public record QueuePage<E>(List<Waiting<E>> entries, long nextSegment, int nextPosition) {
     /// An element that waits, and its place.
     public record Waiting<E>(Stored<E> element, ElementPlace place) {
