@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// A process that has seen the version `v` knows that each change up to `v` was committed by then. A transaction that begins afterwards
 /// reads them all from the database. So the log tells without any clock whether such a read is still current.
 ///
-/// A new log begins at a random version, so no version of a lost one means anything to it.
+/// A new log begins at a random version, so that the versions of a lost log are not valid in its successor.
 ///
 /// @param first the version at which the log began
 /// @param floor any key may have changed up to this version
 /// @param changes the version of the last change, for each key's hash that has one above the floor
 record ChangeLog(long first, long floor, long last, Map<Long, Long> changes, List<Hold> holds) {
-    /// In place of a hash.
+    /// Stands for all keys of the region, in place of one key's hash.
     static final long ALL_KEYS = 0;
 
     private static final int CHANGES_MAX = 64;

@@ -92,7 +92,7 @@ final class DomainAccess implements EntityDataAccess, CollectionDataAccess, Natu
         }
     }
 
-    /// One row has ids that differ in their scale or their time zone.
+    /// Normalises an id, since ids that differ only in their scale or their time zone denote the same row.
     private static @Nullable Object canonical(@Nullable Object id) {
         return switch (id) {
             case BigDecimal number -> number.stripTrailingZeros();

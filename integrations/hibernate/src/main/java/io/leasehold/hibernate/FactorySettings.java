@@ -23,7 +23,7 @@ final class FactorySettings {
 
     private final Map<String, Object> all;
 
-    /// @throws CacheException for an unknown one
+    /// @throws CacheException if a setting with that prefix is unknown
     FactorySettings(Map<String, Object> all) {
         this.all = all;
         for (String name : all.keySet()) {

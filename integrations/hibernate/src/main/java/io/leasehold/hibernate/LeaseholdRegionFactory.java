@@ -85,7 +85,7 @@ public final class LeaseholdRegionFactory implements RegionFactory {
         return Objects.requireNonNull(started, "the region factory has not been started");
     }
 
-    /// All keys of a region depend on its log, so it is undivided.
+    /// Every key of a region depends on the region's log, so an outage of any partition counts as an outage of the whole cache.
     private FailSafeCache cacheOf(String region) {
         return started().caches.get(qualify(region), FORMAT, false);
     }
@@ -96,7 +96,8 @@ public final class LeaseholdRegionFactory implements RegionFactory {
             return new RegionStore(cache, new SharedLog(sources, version -> note(cache.name, version)), sources.random(),
                     started().isStrict);
         });
-        // So the first transaction already knows a version. If no node responds, the regions do not wait one after another.
+        // Reads the log now, so that the first transaction already knows a version. Once another region has failed, this is skipped, so
+        // that the timeouts of the regions do not add up.
         if (stores.values().stream().allMatch(other -> other.equals(store) || other.cache.trouble().isEmpty())) {
             ChangeLog _ = store.log();
         }

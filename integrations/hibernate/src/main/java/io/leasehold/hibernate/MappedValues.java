@@ -60,7 +60,7 @@ final class MappedValues {
     private static String shapeOf(Type type) {
         return switch (type) {
             case ComponentType parts -> shapeOf(parts.getPropertyNames(), parts.getSubtypes());
-            // Its name may hold a serial number.
+            // The name of a basic type may hold a serial number, so the shape uses its Java and SQL types.
             case BasicType<?> basic -> ":" + basic.getJavaTypeDescriptor().getTypeName() + "/"
                     + basic.getJdbcType().getDefaultSqlTypeCode();
             default -> ":" + type.getName();

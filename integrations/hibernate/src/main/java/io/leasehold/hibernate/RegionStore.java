@@ -74,7 +74,7 @@ final class RegionStore {
         }));
     }
 
-    /// Removes a value without a word to other readers.
+    /// Removes the entry if it still has `value`. The log does not record the removal.
     void discard(String key, byte[] value) {
         Boolean _ = cache.read(entries -> entries.asMap().remove(key, value));
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// What one session of Hibernate knew of the regions when its transaction began, and what it has changed since. Not thread-safe.
 final class SessionView implements CacheTransactionSynchronization {
-    /// No log has it.
+    /// A version that no log contains.
     private static final long UNKNOWN = -1;
 
     /// The log by which the query result that was read last is judged.
@@ -46,7 +46,8 @@ final class SessionView implements CacheTransactionSynchronization {
         return session.getTransactionCoordinator().isTransactionActive();
     }
 
-    /// The version at which what the session reads from the database is current, if the region may keep that.
+    /// The version of the region's log that the session's reads from the database are known to include. It is empty if the transaction has
+    /// written to the region, since those reads must not be cached.
     OptionalLong versionOf(RegionStore region) {
         return written.contains(region) ? OptionalLong.empty() : OptionalLong.of(versions.getOrDefault(region.cache.name, UNKNOWN));
     }

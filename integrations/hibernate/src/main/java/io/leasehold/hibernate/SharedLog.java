@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
 final class SharedLog {
     static final String KEY = FailSafeCache.FIRST_KEY;
 
-    /// As long as Hibernate's own soft locks last. A transaction that takes longer still notes its change when it ends.
+    /// A hold lapses after the timeout of Hibernate's own soft locks. A longer transaction still logs its change when it ends.
     private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(60);
-    /// With a silent node the threads would otherwise time out one after another.
+    /// Bounds the wait for the local lock. With an unresponsive node, the threads would otherwise time out one after another.
     private static final Duration TURN_WAIT = Duration.ofMillis(100);
 
     private final Sources sources;
@@ -69,7 +69,7 @@ final class SharedLog {
         }
     }
 
-    /// The process of a lapsed hold has probably died, and may have committed before.
+    /// Ends each lapsed hold as if its transaction had committed: the process has probably died, and may have committed first.
     private ChangeLog withoutLapsedHolds(ChangeLog log) {
         Set<Long> transactions = log.holds().stream().map(ChangeLog.Hold::transaction).collect(Collectors.toSet());
         heldSince.keySet().retainAll(transactions);

@@ -18,7 +18,7 @@ final class TablesRegion extends AbstractRegion implements TimestampsRegion {
         this.store = store;
     }
 
-    /// Hibernate takes a result for stale if its timestamp is no greater than this.
+    /// Returns the timestamp of a table. Hibernate treats a query result as stale unless the result's timestamp is greater.
     @Override
     public Object getFromCache(Object table, SharedSessionContractImplementor session) {
         SessionView view = SessionView.of(session);

@@ -24,7 +24,8 @@ import javax.cache.integration.CacheWriter;
 import javax.cache.integration.CacheWriterException;
 import org.jspecify.annotations.Nullable;
 
-/// The system behind a cache, as its loader and its writer reach it. Without them it has nothing, and accepts everything. Thread-safe.
+/// Wraps the loader and the writer of a cache. Without a loader it finds no value, and without a writer it accepts every change.
+/// Thread-safe.
 final class Backend<K, V> implements AutoCloseable {
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
 
@@ -32,7 +33,7 @@ final class Backend<K, V> implements AutoCloseable {
     private final @Nullable CacheWriter<K, V> writer;
     private final boolean isReadThrough;
     private final Consumer<Set<K>> beforeChange;
-    /// Bulk loads share it. They may run in the background, where the program cannot keep them from a loader that is closed.
+    /// Bulk loads hold the read lock. They may run in the background, where the program cannot stop them from using a closed loader.
     private final ReadWriteLock loading = new ReentrantReadWriteLock();
     private volatile boolean isClosed;
 

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
-/// An entry as one attempt of an atomic operation has read it, and what that wants done with it. Not thread-safe.
+/// Holds an entry as one attempt of an atomic operation has read it, and the change that the attempt wants to make. Not thread-safe.
 final class Draft<K, V> implements MutableEntry<K, V> {
     private enum Intent { NONE, ACCESS, LOAD, SET, REMOVE }
 

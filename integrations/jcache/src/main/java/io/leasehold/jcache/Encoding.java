@@ -52,7 +52,7 @@ record Encoding<T>(Class<T> type, String codecName, Function<Object, byte[]> enc
         return fitting(key, encode(value));
     }
 
-    /// Returns `next` with what another release has stored in its predecessor, which this one can decode.
+    /// Returns `next` with the components that another release has written into `stored`. This release must be able to decode `stored`.
     byte[] keepUnknown(byte[] key, byte[] stored, byte[] next) {
         try {
             return fitting(key, keeper.apply(stored, next));

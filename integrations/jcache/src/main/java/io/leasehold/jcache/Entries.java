@@ -21,7 +21,8 @@ final class Entries implements AutoCloseable {
     /// An eternal entry is subject only to the settings of the cache.
     private static final Duration OWN = Duration.ZERO;
     private static final Duration EXPIRED = Duration.ofMillis(-1);
-    /// The standard wants an entry to outlast a writer's refusal.
+    /// The node waits so long before it evicts an entry whose change was announced. The standard requires that the entry survives if the
+    /// writer refuses the change.
     private static final Duration CHANGE_WAIT = Duration.ofSeconds(3);
 
     private final RemoteCache<byte[], byte[]> remote;
@@ -141,8 +142,8 @@ final class Entries implements AutoCloseable {
         });
     }
 
-    /// Ends the loads of these keys, and has the node evict their entries unless they are written soon. It comes before the writer, because
-    /// this process may die after that.
+    /// Ends the loads of these keys, and has the node evict their entries unless they are written soon. Call it before the cache's writer
+    /// runs, because this process may die between the write to the backend and the write to the cache.
     void expectChange(Collection<byte[]> keys) {
         remote.evictUnlessWritten(keys, CHANGE_WAIT);
     }

@@ -157,7 +157,8 @@ final class JCache<K, V> implements Cache<K, V> {
         });
     }
 
-    /// A program without a writer puts what it has already stored elsewhere, so a value that cannot be cached outdates the old one too.
+    /// Removes the old entries if the new values cannot be encoded and the cache has no writer. Such a program has already stored the new
+    /// values elsewhere, so the old entries are stale.
     private <R> R encodeOrDrop(Collection<byte[]> changed, Supplier<R> encoder) {
         try {
             return encoder.get();

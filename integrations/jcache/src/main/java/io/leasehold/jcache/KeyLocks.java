@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import javax.cache.CacheException;
 import org.jspecify.annotations.Nullable;
 
-/// Has the processes that write a key through take turns, so that the cache and the system behind it see the same order. Thread-safe.
+/// Locks keys across processes during a write-through, so that the cache and its backend see writes in the same order. Thread-safe.
 final class KeyLocks {
     /// Each lock takes memory of a node, so keys share them. All releases must agree on the number and the hash.
     private static final int STRIPES = 64;

@@ -43,7 +43,7 @@ final class Listeners<K, V> implements AutoCloseable {
     private final Set<Write> writes = ConcurrentHashMap.newKeySet();
     private final AtomicInteger clears = new AtomicInteger();
 
-    /// A write under way, which gets what a synchronous listener throws for its keys, on whichever thread.
+    /// A write in progress. It collects the exception that a synchronous listener throws for one of its keys, on any thread.
     private static final class Write {
         final Collection<byte[]> keys;
         volatile @Nullable Throwable failure;

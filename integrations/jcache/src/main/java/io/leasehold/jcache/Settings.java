@@ -47,7 +47,7 @@ final class Settings {
         T parse(String text) throws IOException;
     }
 
-    /// Plain properties keep the last of two values.
+    /// Refuses two different values for one setting, where plain properties would silently keep the last.
     private static final class Unambiguous extends Properties {
         private static final long serialVersionUID = 1;
 
@@ -106,7 +106,7 @@ final class Settings {
         }
     }
 
-    /// A variable cannot spell the name of a cache, so it sets what holds for all.
+    /// Adds the environment's settings. The name of a variable cannot spell the name of a cache, so a variable applies to all caches.
     private void add(Map<String, String> environment) {
         Optional.ofNullable(environment.get("LEASEHOLD_NODES")).filter(nodes -> !nodes.isBlank())
                 .ifPresent(nodes -> values.putIfAbsent("nodes", nodes.strip()));

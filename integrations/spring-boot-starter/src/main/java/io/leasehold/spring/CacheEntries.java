@@ -13,7 +13,7 @@ import org.springframework.cache.support.SimpleValueWrapper;
 
 /// Turns the keys and values of one of Spring's caches into its entries, and warns of those that it cannot. Thread-safe.
 final class CacheEntries {
-    /// A process of 0.4.0 keeps this byte and eight random ones in the entry of a method that is running.
+    /// Marks a *ticket*: this byte and eight random ones, which a process of 0.4.0 keeps in an entry while its method is running.
     private static final byte TICKET_MARK = 0;
     /// The [owner][CacheKeys] and the value follow it.
     private static final byte OWNER_MARK = 2;

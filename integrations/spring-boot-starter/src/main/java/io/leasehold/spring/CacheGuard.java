@@ -19,7 +19,8 @@ import org.springframework.core.PriorityOrdered;
 
 /// Has each call of a `@Cacheable` method see its caches as a [CacheableCall].
 ///
-/// It changes an advisor as soon as that is made, since a proxy keeps the interceptors that a method has had at its first call.
+/// The guard changes Spring's cache advisor as soon as that bean is created, since a proxy keeps the interceptors that a method had at its
+/// first call.
 final class CacheGuard implements BeanPostProcessor, PriorityOrdered, SmartInitializingSingleton {
     private final ListableBeanFactory beans;
     private final List<GuardedInterceptor> interceptors = new CopyOnWriteArrayList<>();
@@ -36,7 +37,7 @@ final class CacheGuard implements BeanPostProcessor, PriorityOrdered, SmartIniti
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof BeanFactoryCacheOperationSourceAdvisor advisor && advisor.getAdvice() instanceof MethodInterceptor aspect) {
-            // An application's subclass has ways of its own, which a copy would lose.
+            // An application's subclass may override behaviour, which a copy would lose.
             boolean isSpringsOwn = aspect.getClass() == CacheInterceptor.class;
             advisor.setAdvice(CacheableCall.ending(isSpringsOwn ? copyOf((CacheInterceptor) aspect) : aspect));
         }

@@ -21,7 +21,7 @@ import org.springframework.cache.interceptor.CacheableOperation;
 /// Spring reads, runs the method and then calls `put`, which would store a result that is older than an eviction in between. So a miss
 /// reserves the key, and any change of that key ends the reservation.
 final class CacheableCall implements Cache {
-    /// Those of the innermost call that [#ending] has seen begin.
+    /// The cache wrappers of the innermost call that the interceptor of [#ending] is running.
     private static final ScopedValue<List<CacheableCall>> OPEN = ScopedValue.newInstance();
 
     private final SpringCache cache;
@@ -46,8 +46,8 @@ final class CacheableCall implements Cache {
         return wrapped;
     }
 
-    /// Ends the reservations of a call that has thrown, or whose result Spring does not store. A cache is not told of that. Those of
-    /// reactive methods and of woven aspects end when they are collected.
+    /// Returns an interceptor that ends the reservations of a call that has thrown, or whose result Spring does not store. Spring tells a
+    /// cache of neither case. The reservations of reactive methods and of woven aspects end when they are garbage collected.
     static MethodInterceptor ending(MethodInterceptor aspect) {
         return invocation -> {
             List<CacheableCall> calls = new ArrayList<>(1);

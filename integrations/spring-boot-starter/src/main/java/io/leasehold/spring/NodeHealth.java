@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Asks the nodes, and reports each cache that the application does without. Thread-safe.
+/// Probes the nodes, and reports each cache that is currently unavailable to the application. Thread-safe.
 final class NodeHealth {
     private final Leasehold client;
     private final FailSafeCaches caches;
@@ -50,7 +50,7 @@ final class NodeHealth {
         }
     }
 
-    /// Says what is wrong with what. It is empty if all is well.
+    /// Maps the nodes, or each unavailable cache, to a description of the failure. The map is empty if all is well.
     Map<String, String> troubles() {
         Map<String, String> troubles = new TreeMap<>();
         try {

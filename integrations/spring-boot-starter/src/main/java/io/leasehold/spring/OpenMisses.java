@@ -9,9 +9,9 @@ import io.leasehold.structures.RemoteCache.Reservation;
 import java.util.Collections;
 import java.util.Set;
 
-/// The reservations that this process holds in one cache, by key. It keeps none from the collector. Thread-safe.
+/// Tracks the reservations that this process holds in one cache, by key. It refers to them weakly. Thread-safe.
 final class OpenMisses {
-    /// The misses of a key keep its set alive.
+    /// The sets are weak values. Each miss refers to the set of its key, and so keeps that set reachable.
     private final LoadingCache<String, Set<Miss>> byKey = CacheBuilder.newBuilder().weakValues()
             .build(CacheLoader.from(() -> Collections.newSetFromMap(new MapMaker().weakKeys().concurrencyLevel(1).makeMap())));
 

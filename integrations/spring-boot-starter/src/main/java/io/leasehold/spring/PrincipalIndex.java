@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
 
 /// Lists the sessions of each principal, with their timeouts. Thread-safe.
 ///
-/// A list may name sessions that are gone. It expires only after each session that it names could have.
+/// A list may still name sessions that have ended. Its time to live is twice the longest timeout among its sessions.
 ///
 /// A principal's first sessions are in one list under its name. Further ones go into a tree of lists, by the digits of a hash of their ids,
 /// so that no write grows with their number.
 final class PrincipalIndex {
     private static final int LIST_IDS_MAX = 64;
-    /// Stands in a list of the tree for all sessions below it.
+    /// A pseudo-id in a list of the tree. It marks that the list has children, and carries the longest timeout among their sessions.
     private static final String BELOW = "";
-    /// The keys of the tree begin with it. A principal that does so too has no list under its name.
+    /// The prefix of the tree's keys. A principal whose name begins with this prefix has only the tree, and no list under its name.
     private static final String TREE_MARK = "\0";
     private static final int DIGITS = 8;
     private static final int RADIX = 16;
-    /// A full list is checked for sessions that are gone by one of so many that pass it.
+    /// One in so many of the sessions that find a list full first removes the ended sessions from that list.
     private static final int PASSES_PER_CHECK = 32;
 
     private final Supplier<RemoteHashMap<String, Map<String, Long>>> lists;

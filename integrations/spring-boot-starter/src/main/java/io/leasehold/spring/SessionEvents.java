@@ -31,15 +31,15 @@ import org.springframework.session.events.SessionExpiredEvent;
 
 /// Tells every process of the beginning and the end of each session, once it has been [started][#start]. Thread-safe.
 ///
-/// The map of the sessions has no events, which would carry each request's session to each process. A second map has a *notice* for each
-/// session instead, with a copy for the listeners. A request that only prolongs its session leaves the notice alone. So when a notice
-/// expires, the processes look whether its session has too, and the first to write what it has found decides. An ended notice stays for a
-/// while, so that no session ends twice.
+/// The map of the sessions has no events, since those would carry each request's session to each process. Instead, a second map has a
+/// *notice* for each session, with a copy of the session for the listeners. A request that only prolongs its session leaves the notice
+/// alone. So when a notice expires, each process checks whether the session has expired too, and writes a new notice with the result. The
+/// first such write wins. The notice of an ended session stays for a while, so that no session ends twice.
 final class SessionEvents implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(SessionEvents.class.getName());
     private static final String CREATED = "created";
     private static final String LIVE = "live";
-    /// It goes on under another id, which makes no event.
+    /// The session continues under another id. Listeners get no event for this state.
     private static final String MOVED = "moved";
     private static final String DELETED = "deleted";
     private static final String EXPIRED = "expired";
@@ -47,7 +47,7 @@ final class SessionEvents implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(1);
     /// Bounds the load of scans that follow each other.
     private static final Duration REST_PER_SESSION = Duration.ofMillis(1);
-    /// A process whose clock is ahead looks at a session so often within its timeout.
+    /// A process whose clock is ahead checks a session at most so often within the session's timeout.
     private static final int LOOKS_MAX = 60;
     /// An entry of a map with events has up to 1 MiB, and an event has two.
     private static final int COPY_BYTES_MAX = 256 << 10;
@@ -225,7 +225,7 @@ final class SessionEvents implements AutoCloseable {
         }
     }
 
-    /// The session has been stored, so a failure is not that of its request.
+    /// Only logs a failure. The session itself has been stored, so its request must not fail.
     private void tryWrite(String id, Notice next, Duration life, Predicate<Notice> replaces) {
         try {
             write(id, next, life, replaces);

@@ -20,10 +20,12 @@ import org.springframework.session.Session;
 
 /// An HTTP session as one request sees it. It notes what the request changes, so that a save leaves the rest alone.
 final class SharedSession implements Session {
-    /// Spring keeps there what would run a bean's `@PreDestroy`. Stored bytes could have that call any method, so it is not stored.
+    /// Under this prefix Spring keeps the callbacks that run a bean's `@PreDestroy`. Forged bytes could make such a callback invoke any
+    /// method, so these attributes are not stored.
     private static final String CALLBACK_PREFIX = "org.springframework.web.context.request.ServletRequestAttributes.DESTRUCTION_CALLBACK.";
 
-    /// Whether a save has failed to list it for its principal. The request saves again as it ends, and must not succeed without that.
+    /// Whether a save has failed to add the session to its principal's index. The request saves again when it ends, and that save must fail
+    /// unless it adds the session.
     volatile boolean isUnlisted;
 
     private final SharedSessions.Parts parts;
@@ -34,7 +36,8 @@ final class SharedSession implements Session {
     private String id;
     private @Nullable String storedId;
     private Instant accessed;
-    /// The same time, unless this process's clock contradicts the node, which still has the session.
+    /// The time of the last access. It is the time of loading if, by this process's clock, the stored time lies in the future or the
+    /// session would have expired although the node still has it.
     private Instant idleSince;
     private boolean isTouched;
     private @Nullable Duration interval;

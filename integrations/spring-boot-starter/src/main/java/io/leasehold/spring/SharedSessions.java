@@ -152,7 +152,8 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
         });
     }
 
-    /// Nobody knows the new id yet. A copy stays only if the original has gone unchanged, so a logout in between holds.
+    /// Moves a session to a new id, which no other request knows yet. The copy stays only if the original was removed unchanged, so a
+    /// concurrent logout is not undone.
     private Optional<Saved> move(String from, String to, Function<@Nullable Stored, Saved> changes) {
         if (!sessions.get().containsKey(from)) {
             // An attempt in doubt may have moved it.

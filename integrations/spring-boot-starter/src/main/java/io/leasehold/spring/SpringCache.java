@@ -238,7 +238,7 @@ final class SpringCache implements Cache {
         afterCommit(stored, () -> evictNow(stored));
     }
 
-    /// @param key `null` if it has no text. Any entry may then be that of an equal key.
+    /// @param key `null` if the key cannot be encoded. Any entry may then belong to an equal key, so the whole cache is cleared.
     private void evictNow(@Nullable EntryKey key) {
         if (key == null) {
             store.clear();

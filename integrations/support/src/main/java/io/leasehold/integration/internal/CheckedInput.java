@@ -26,9 +26,10 @@ public final class CheckedInput extends ObjectInputStream {
     private final StreamGraph.Classes classes;
     private final BiConsumer<ObjectStreamClass, Class<?>> onClass;
     private final UnaryOperator<@Nullable Object> resolver;
-    /// Without them the stream has Java's own form.
+    /// `null` if the stream describes its classes in Java's standard form.
     private final @Nullable ClassDescriptions descriptions;
-    /// For all arrays together. The stream allocates each before it reads the elements, so nested ones could all claim the same bytes.
+    /// The array elements that the stream may still allocate, over all arrays. It allocates an array before it reads the elements, so with
+    /// a limit for each array, nested arrays could all claim the same bytes.
     private long slotsLeft;
     private boolean isGraphChecked;
 

@@ -98,7 +98,7 @@ final class ClassDescriptions {
             return readClassDescriptor();
         }
 
-        /// They follow the name and the version, and a description does not show them.
+        /// Reads the flags that follow a class's name and version in the stream. `ObjectStreamClass` does not expose them.
         int flags() throws IOException {
             skipNBytes(readUnsignedShort() + (long) Long.BYTES);
             return readByte();

@@ -29,11 +29,11 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// A cache that an application can do without. Thread-safe.
+/// Wraps a remote cache, so that the application keeps running while the cache is unavailable. Thread-safe.
 ///
-/// After a failure its callers get misses at once, and it notes the keys that they change. A thread in the background reaches the nodes
-/// again, and removes those keys before anybody in this process reads. All that holds for one *part*: a partition, or the whole cache if
-/// that is not open yet or its keys depend on each other.
+/// After a failure, reads miss at once, and this class records the keys that callers change. A background thread reaches the nodes again,
+/// and removes those keys before this process resumes reading. Outages are tracked for each *part*. A part is a partition, or the whole
+/// cache if the cache is not open yet or its keys depend on each other.
 public final class FailSafeCache implements AutoCloseable {
     /// In an undivided cache, the key that is removed before all others.
     public static final String FIRST_KEY = "";
@@ -41,7 +41,7 @@ public final class FailSafeCache implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(FailSafeCache.class.getName());
     private static final int WHOLE = -1;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
-    /// Among so many keys for each partition, every partition has one.
+    /// The search for a key that probes a given partition tries up to so many candidates for each partition of the cache.
     private static final int PROBES_PER_PARTITION = 64;
 
     public final String name;
@@ -216,7 +216,8 @@ public final class FailSafeCache implements AutoCloseable {
         return isDown;
     }
 
-    /// A node has several partitions, and callers should not have to wait for each.
+    /// Records an outage of the key's part, and has all partitions probed. A node has several partitions, and callers should not have to
+    /// time out on each.
     private synchronized void failAt(String key, RuntimeException cause, @Nullable Collection<String> keys) {
         mustProbeAll |= !outages.containsKey(partOf(key));
         fail(partOf(key), cause, keys);
@@ -319,7 +320,7 @@ public final class FailSafeCache implements AutoCloseable {
         }
     }
 
-    /// While one node of an undivided cache is down, the keys go at least at the others.
+    /// Returns the keys to remove now. While one node of an undivided cache is down, the keys are still removed from the other nodes.
     private synchronized Outage.Debt beginCatchingUp(int part, Outage outage, boolean isReached) {
         return isReached && !isClosed ? outage.beginCatchingUp(clock.getAsLong())
                 : part == WHOLE && outage.takeNews() ? outage.debt() : new Outage.Debt(Set.of());
@@ -347,7 +348,7 @@ public final class FailSafeCache implements AutoCloseable {
                 cache.remove(FIRST_KEY);
             }
         } finally {
-            // They go again after the first key, if that has failed.
+            // If the removal of the first key has failed, a later attempt removes these keys again after it.
             if (keys != null) {
                 cache.asMap().removeAll(keys);
             } else if (part == WHOLE) {

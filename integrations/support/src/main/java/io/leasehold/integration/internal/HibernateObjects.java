@@ -13,7 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 
-/// Takes the stand-ins off what Hibernate has loaded. It goes by names, since the application may have any release of Hibernate, or none.
+/// Replaces Hibernate's proxies and persistent collections with plain objects. It finds their classes by name, since the application may
+/// have any release of Hibernate, or none.
 final class HibernateObjects {
     private static final String PROXY = "org.hibernate.proxy.HibernateProxy";
     private static final String COLLECTIONS = "org.hibernate.collection.spi";

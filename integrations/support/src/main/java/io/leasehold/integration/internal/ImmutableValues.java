@@ -19,7 +19,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Remembers what stored bytes have been decoded to, if nobody can change that. Thread-safe.
+/// Caches decoded values by their stored bytes, if the values are immutable. Thread-safe.
 ///
 /// On the node's host, decoding is most of the work of a hit. Each hit still reads the bytes, so nothing here can be stale.
 final class ImmutableValues {

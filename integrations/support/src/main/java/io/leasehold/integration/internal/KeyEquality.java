@@ -80,7 +80,7 @@ final class KeyEquality {
     /// Checks a record or a bean, whose text has `values` for its fields.
     static void checkFields(Object part, @Nullable Object[] values) {
         Method equals = EQUALS.get(part.getClass());
-        // The compiler's own is final, and compares just the components.
+        // The `equals` that the compiler generates for a record is final, and compares just the components.
         if (part instanceof Record && Modifier.isFinal(equals.getModifiers())) {
             return;
         }

@@ -7,11 +7,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// What a process owes a part of a cache that it has failed to reach. The monitor of its [FailSafeCache] guards it.
+/// Records the keys that a process has changed while a part of a cache was unreachable. The process must remove them before it reads that
+/// part again. The monitor of the [FailSafeCache] guards this object.
 final class Outage {
     /// With more unconfirmed keys the part is cleared.
     private static final int KEYS_MAX = 10_000;
-    /// After so long it is cleared too, since another process may have ended with unconfirmed keys.
+    /// After an outage of this length the whole part is cleared, since another process may have exited with unconfirmed keys.
     private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /// `null` while the first attempt to reach the part lasts.
@@ -80,7 +81,7 @@ final class Outage {
         return before;
     }
 
-    /// Returns what has to go before anybody reads. The debt stays until the outage is forgotten.
+    /// Returns the keys to remove before reads resume. They stay recorded until the cache drops this outage.
     Debt beginCatchingUp(long nowNanos) {
         if (cause != null && nowNanos - failedNanos > LONG_NANOS) {
             unconfirmed = null;

@@ -42,8 +42,9 @@ import org.jspecify.annotations.Nullable;
 /// Follows the grammar of a serialized stream before any hash table is made, and bounds the hashing that reading it can cause. Not
 /// thread-safe.
 ///
-/// A set hashes its elements as it is read, and a list or a record hashes all that it holds. With references, a kilobyte can have that go
-/// on for years, and a filter of the stream does not see where a reference leads. The application's own beans answer for their `hashCode`.
+/// A set hashes its elements as it is read, and a list or a record hashes all that it holds. With back references, a kilobyte of input can
+/// cause years of hashing, and a serialization filter does not see where a reference leads. The application is responsible for the
+/// `hashCode` of its own beans.
 final class StreamGraph {
     private static final long STEPS_MIN = 1 << 22;
     private static final int STEPS_PER_BYTE = 64;
