@@ -100,7 +100,7 @@ final class Client {
         return json;
     }
 
-    /// The library would speak of the heap or the memory behind the name.
+    /// Checks the name here, since the library's message would speak of the heap or the memory behind the name.
     static String checkName(String name) {
         Preconditions.checkArgument(!name.isEmpty(), "the name of the structure is empty");
         Preconditions.checkArgument(Utf8.encodedLength(name) <= NAME_BYTES_MAX, "the name is longer than %s bytes", NAME_BYTES_MAX);
@@ -138,7 +138,7 @@ final class Client {
         }
     }
 
-    /// Where a person would see a key or a value otherwise, that text follows in a field of its own.
+    /// If the text that a person would see for a key or a value differs from its JSON field, this adds the text as a further field.
     private static Map<String, Object> forJson(Map<String, ?> fields) {
         Map<String, Object> all = new LinkedHashMap<>(fields);
         fields.forEach((name, value) -> {

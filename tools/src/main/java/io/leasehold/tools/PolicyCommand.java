@@ -69,7 +69,7 @@ final class PolicyCommand {
         }
     }
 
-    /// Asks what a node asks.
+    /// The principal's level of access to a name, found by the same checks of the policy that a node makes.
     private static String level(AccessPolicy policy, String principal, String name) {
         AccessPolicy.Target target = new AccessPolicy.Target(AccessPolicy.Kind.NAMED, name);
         if (policy.allows(principal, target, Set.of(AccessRight.READ, AccessRight.WRITE))) {

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 /// @param failure why it says nothing of them; empty if it does
 /// @param roomBytes how much more they may store, if it says so
 record Replicas(int node, List<Members.Replica> all, String failure, long roomBytes) {
-    /// Replicas take so many times what they store, the rest for overwritten values that clients may still read.
+    /// Replicas take this multiple of the bytes that they store. The excess holds overwritten values that clients may still read.
     private static final int FOOTPRINT = 2;
 
     Replicas(int node, List<Members.Replica> all, String failure) {

@@ -30,7 +30,7 @@ record ValueFile(Path path) {
         return value;
     }
 
-    /// For a command that would lose the value otherwise.
+    /// Checks the file before a command takes an element, which would be lost if it could not be written.
     void requireWritable() {
         Path folder = path.toAbsolutePath().resolveSibling("");
         Preconditions.checkState(isStandard() || (Files.exists(path) ? Files.isWritable(path) && !Files.isDirectory(path)

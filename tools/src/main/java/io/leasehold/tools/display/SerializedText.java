@@ -63,7 +63,8 @@ final class SerializedText {
         }
     }
 
-    /// What the classes of one object have written: their fields, and by their own methods further objects and `all` of that with bytes.
+    /// What the classes of one object have written. `names` and `values` are their fields. `objects` are the objects that their own methods
+    /// have added, and `all` has those objects together with the added bytes.
     private record State(List<String> names, List<Value> values, List<String> objects, List<String> all) {
         Value field(String name) {
             return values.get(names.indexOf(name));

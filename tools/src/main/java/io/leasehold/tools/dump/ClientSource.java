@@ -55,11 +55,11 @@ public final class ClientSource implements Dumper.Source {
         client = job.client();
         hostClock = job.clock();
         progress = job.progress();
-        // A principal that may only read gets no turn, and copies what all clients see.
+        // A principal that may only read cannot take the lock, and copies what all clients see.
         turn = turnOf(client, () -> progress.warn("waits for a restore, or for another dump"), _ -> { });
     }
 
-    /// The turn that a restore has throughout, and a dump while it finds a structure. See [CommandLock] for the parameters.
+    /// The lock that a restore holds throughout, and a dump while it looks a structure up. See [CommandLock] for the parameters.
     static CommandLock turnOf(Leasehold client, Runnable onWait, Consumer<LeaseException> onLack) {
         RemoteLock lock = client.lock(ReservedNames.LIBRARY_PREFIX + "restore");
         return new CommandLock(lock, lock::isHeldByCurrentThread, Contents.LOAD_TIMEOUT, onWait, onLack);
@@ -104,7 +104,8 @@ public final class ClientSource implements Dumper.Source {
         }
     }
 
-    /// Takes the turn, since what a restore is filling would pass for whole. One that does not end must not keep a backup from being made.
+    /// Takes the lock, since a structure that a restore is still filling would look complete. If the restore does not end in time, the dump
+    /// goes on and records a gap.
     private void awaitRestore(Consumer<Item> out) {
         if (!isBesideRestore && !turn.take()) {
             isBesideRestore = true;
@@ -214,7 +215,8 @@ public final class ClientSource implements Dumper.Source {
         }
     }
 
-    /// The dump is whole without a structure that was destroyed, unless that was asked for or has been replaced. It takes the turn.
+    /// Leaves out a structure that was destroyed. That counts as a gap only if the dump was given names, or the structure has been
+    /// replaced. This method takes the lock.
     private void leaveOut(Item.Structure structure, Consumer<Item> out) {
         awaitRestore(out);
         if (names.isEmpty() && client.describe(structure.name()).flatMap(Types::of).isEmpty()) {

@@ -15,7 +15,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
-/// Carries fencing tokens that are ahead of the clocks through a dump. All others grow into a new cluster by themselves.
+/// Carries fencing tokens through a dump if they are ahead of the clocks. Other tokens need no record, since tokens follow the time, and
+/// those of a new cluster are therefore greater.
 ///
 /// The record has the form of a gap, so that an earlier release reads the dump, and says what it has not restored.
 final class DumpedTokens {
@@ -38,7 +39,7 @@ final class DumpedTokens {
                 ? Optional.ofNullable(Longs.tryParse(detail.substring(WORDS.length()))) : Optional.empty();
     }
 
-    /// Sees that the client's cluster grants greater tokens than the dumped one has, even after its dump.
+    /// Ensures that the client's cluster grants greater tokens than the dumped cluster did, including those granted after the dump.
     ///
     /// @throws IllegalStateException if only the operator can tell how great those are
     static void restore(long token, Leasehold client, Instant now, Progress progress) {

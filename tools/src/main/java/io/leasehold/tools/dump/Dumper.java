@@ -91,7 +91,8 @@ public final class Dumper {
         }
     }
 
-    /// A rename replaces whatever is there. So a link takes a free name, and those that find it taken lock the file to compare it.
+    /// A rename would overwrite another dump's file. So this claims a free name by a hard link. If the name is taken, it locks the file,
+    /// and renames only if the file is still the expected one.
     private static synchronized void replace(Path target, List<Object> expected, Path draft) throws IOException {
         try {
             Files.createLink(target, draft);

@@ -118,7 +118,8 @@ public final class Restorer {
         }
     }
 
-    /// An arena finds only unreplicated memory, and would open as a new and empty one otherwise.
+    /// Finds the memory that belongs to arenas, which must stay unreplicated. An arena does not find replicated memory, and would open as a
+    /// new and empty one.
     private void findArenas(List<Item.Structure> structures) {
         Map<String, Item.Structure> memories = structures.stream().filter(one -> isMemory(one) && one.replicas() == 0)
                 .collect(Collectors.toMap(Item.Structure::name, one -> one, (first, _) -> first));
@@ -197,8 +198,8 @@ public final class Restorer {
         }
     }
 
-    /// Opening shares a structure that exists, so two restores would both fill it. Afterwards the turn may lapse without harm: another
-    /// restore then refuses the structure or destroys it, which the handle notices.
+    /// Creates the structure under the lock, since two restores would otherwise open the same structure and both fill it. Afterwards the
+    /// lock may be lost without harm: another restore then refuses the structure or destroys it, which the handle notices.
     private void begin(Item.Structure structure, InstantSource clock) {
         current = structure;
         Preconditions.checkState(turn.take(), "another restore has begun meanwhile");

@@ -217,7 +217,7 @@ final class NodeView implements AutoCloseable {
         return tls.expiry().map(expiry -> (double) Duration.between(clock.instant(), expiry).toMillis() / Duration.ofDays(1).toMillis());
     }
 
-    /// The fullest first. Principals are countless, so each kind of limit shows only its fullest.
+    /// The usage of the node's limits, the fullest first. Principals are unbounded in number, so each kind of limit lists only its fullest.
     List<LimitUsage> limits() {
         Comparator<LimitUsage> fullest = Comparator.comparingDouble(LimitUsage::ratio).reversed();
         return Result.of(node::limits).items.stream()

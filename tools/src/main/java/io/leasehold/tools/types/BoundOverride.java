@@ -2,8 +2,8 @@ package io.leasehold.tools.types;
 
 import java.util.function.LongConsumer;
 
-/// Lifts the bound of a queue while a restore fills it beyond that. A queue holds more than its capacity after that was lowered, or with
-/// elements that consumers had not acknowledged. Thread-safe.
+/// Lifts the capacity of a queue while a restore fills the queue beyond it. A dumped queue can hold more than its capacity if the capacity
+/// was lowered, or if consumers had not acknowledged some elements. Thread-safe.
 final class BoundOverride implements AutoCloseable {
     private final long capacity;
     private final long unbounded;
