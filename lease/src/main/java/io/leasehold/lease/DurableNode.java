@@ -27,7 +27,7 @@ public interface DurableNode extends AutoCloseable {
                 .start(options, settings, data, List.copyOf(members));
     }
 
-    /// The node that clients connect to. It closes with this.
+    /// The memory node that clients connect to. Closing the durable node closes it too.
     MemoryNode node();
 
     /// Completes when the node serves nobody any more: normally after [#close], and exceptionally if its disk has failed or it cannot be a

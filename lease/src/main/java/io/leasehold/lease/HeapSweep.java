@@ -11,7 +11,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.SweepBegun;
 import io.leasehold.lease.internal.protocol.ControlMessage.SweepEnd;
 import java.util.List;
 
-/// The role of a heap's sweeper, who reclaims what ended writers have left allocated. One session at a time has it.
+/// One sweep of a heap, which reclaims the blocks that ended writers have left allocated. A heap has one sweeper session at a time.
 ///
 /// When a sweep begins, the node suspects all that is allocated; whatever a writer retires later is no longer suspect. The sweeper then
 ///
@@ -69,7 +69,8 @@ public final class HeapSweep implements AutoCloseable {
         return heap.call("recall the writers", new RecallWriters(heapId, begun.sweep(), isNew), Count.class).count();
     }
 
-    /// Clears ranges of suspicion, with a round trip for every [RemoteHeap#RETIRED_MAX]. The node ignores what is not suspect.
+    /// Marks ranges as live, so that the sweep keeps them. It takes one round trip per [RemoteHeap#RETIRED_MAX] ranges. The node ignores
+    /// ranges that are not suspect.
     public void markLive(List<Extent> live) {
         for (List<Extent> some : Lists.partition(live, RemoteHeap.RETIRED_MAX)) {
             heap.call("mark live blocks", new MarkLive(heapId, begun.sweep(), RemoteHeap.ranges(some)), Done.class);

@@ -40,7 +40,8 @@ public final class HeapWriter implements AutoCloseable {
         return heap;
     }
 
-    /// Lets the session go idle until [#register()], for an owner that keeps it connected itself and may never close this writer.
+    /// Lets the session go idle until [#register()] is called. This suits an owner that keeps the session connected by itself, and may
+    /// never close this writer.
     /// @hidden
     @InternalApi
     @SuppressWarnings("InvalidBlockTag") // Error Prone does not know this standard tag.

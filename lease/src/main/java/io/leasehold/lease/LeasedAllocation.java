@@ -23,18 +23,18 @@ public final class LeasedAllocation {
         return of(bytes, Set.of(AccessRight.values()), LeaseMode.EXCLUSIVE, term);
     }
 
-    /// The same with these rights and this mode.
+    /// Requests general memory on any node, under a lease with the given rights and mode.
     public static LeasedAllocation of(long bytes, Set<AccessRight> rights, LeaseMode mode, Duration term) {
         return new LeasedAllocation(Placement.anywhere(), "",
                 LeaseRequest.of(new RemoteAddress(0, 0), bytes, rights, mode, term).withPatience(Duration.ZERO));
     }
 
-    /// The same on the node that `where` chooses.
+    /// Returns a copy that allocates on the node that `where` chooses.
     public LeasedAllocation withPlacement(Placement where) {
         return new LeasedAllocation(Objects.requireNonNull(where, "where"), hint, lease);
     }
 
-    /// The same from a pool; see [Session#allocate(long, Placement, String)].
+    /// Returns a copy that allocates from a pool; see [Session#allocate(long, Placement, String)].
     public LeasedAllocation withHint(String pool) {
         return new LeasedAllocation(placement, PoolSize.checkHint(pool), lease);
     }

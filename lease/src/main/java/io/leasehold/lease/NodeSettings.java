@@ -117,7 +117,7 @@ public final class NodeSettings {
         }
 
         /// Sets the address that the node gives to the discovery registry and to its cluster, as `host` or `host:port`. Behind NAT or in a
-        /// container that is not the one at which it listens.
+        /// container, clients must dial another address than the node listens at.
         public Builder advertise(String address) {
             advertised = HostPort.parse(Objects.requireNonNull(address, "address"));
             return this;
@@ -148,8 +148,8 @@ public final class NodeSettings {
             return this;
         }
 
-        /// Sets the number of server threads, among which the node divides its sessions. Each grants the leases of its own, and on the
-        /// software fabric also serves their one-sided operations. The default is one for every two cores, and at most 8.
+        /// Sets the number of server threads, among which the node divides its sessions. Each thread grants the leases of its sessions, and
+        /// on the software fabric also serves their one-sided operations. The default is one thread per two cores, and at most 8.
         ///
         /// @param count 1 to 64
         public Builder threads(int count) {
@@ -169,7 +169,7 @@ public final class NodeSettings {
             return new NodeSettings(this);
         }
 
-        /// Clients take volatile nodes with different names for different clusters.
+        /// Sets the name of the cluster. Clients treat volatile nodes with different names as members of different clusters.
         Builder clusterName(String name) {
             clusterName = name.getBytes(StandardCharsets.UTF_8).length <= RosterCodec.TEXT_BYTES_MAX ? name
                     : Hashing.sha256().hashString(name, StandardCharsets.UTF_8).toString();

@@ -157,7 +157,7 @@ public final class PolicyFile implements AccessPolicy {
         return Stream.of(principal, ANY).flatMap(name -> rules.getOrDefault(name, List.of()).stream());
     }
 
-    /// The commands that change the members take turns by a lock of that name, so whoever holds it can keep them waiting.
+    /// Treats the lock on membership changes as the membership itself, since the holder of that lock can block all such changes.
     private static Target subjectOf(Target target) {
         return target.name().equals(ReservedNames.LOCK_PREFIX + ReservedNames.MEMBERS.name()) ? ReservedNames.MEMBERS : target;
     }

@@ -31,7 +31,7 @@ record SessionMemory(SessionCore core) {
             try (Hold hold = nodes.at(node).resumable().hold()) {
                 return allocation.apply(new SessionMemory(hold.core()));
             } catch (CapacityException | NodeUnavailableException e) {
-                // What kept the first one from it is what the caller should know.
+                // The caller gets the failure of the first node that was tried.
                 failure = failure == null ? e : failure;
             } catch (NoSuchNameException | UnsupportedOperationException e) {
                 noPool = e;

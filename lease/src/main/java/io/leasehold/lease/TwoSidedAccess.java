@@ -9,8 +9,8 @@ import java.time.Duration;
 /// The data operations of a [Lease] as messages, which the node's CPU checks against the lease and executes: the two-sided path of
 /// Patronus. Its atomics are atomic with respect to one-sided ones. A refusal costs no queue pair. Thread-safe.
 ///
-/// Each operation takes one round trip for every 64 KiB, and fails as that of the lease does. The session repeats none: after a lost
-/// response a read throws [NodeUnavailableException], and the others throw [OutcomeUnknownException].
+/// Each operation takes one round trip per 64 KiB, and fails like the lease's one-sided operation. The session never retries: after a lost
+/// response a read throws [NodeUnavailableException], and the other operations throw [OutcomeUnknownException].
 public final class TwoSidedAccess {
     private final Lease lease;
     private final Caller caller;

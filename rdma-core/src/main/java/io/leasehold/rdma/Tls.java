@@ -199,7 +199,8 @@ public final class Tls {
         return Optional.ofNullable(token);
     }
 
-    /// The same with another token. [#NONE] becomes a client that trusts the JDK's authorities, since a token never travels without TLS.
+    /// Returns a copy with another token. [#NONE] becomes a client that trusts the JDK's authorities, since a token never travels without
+    /// TLS.
     public Tls withToken(String secret) {
         return isEnabled() ? new Tls(keys, principals, sources, checkToken(secret)) : builder().token(secret).build();
     }

@@ -63,7 +63,7 @@ final class TokenFile {
     }
 
     private static void checkToken(Word token) {
-        // Quotes do not lift these two, since people also quote a digest or a variable, whose text must never log in.
+        // These two checks apply to quoted tokens too: people quote digests and variables, whose text must never work as a token.
         if (OTHER_DIGEST.matcher(token.text()).matches()) {
             throw new IllegalArgumentException("the token looks like a digest; write sha256: and the token's SHA-256 in hexadecimal");
         }

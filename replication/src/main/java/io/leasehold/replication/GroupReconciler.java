@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the groups of a node what the catalogue says. Each round compares the two anew, so a step that fails or is interrupted by a crash
-/// is simply taken again. Only the node's keeper thread uses it.
+/// Reconciles the Raft groups of a node with the catalogue. Each round compares the two anew, so a step that fails or is interrupted by a
+/// crash is simply taken again. Only the thread of `MemberUpkeep` uses it.
 final class GroupReconciler {
     private static final System.Logger LOG = System.getLogger(GroupReconciler.class.getName());
     /// A group returns to its first node when that has been back for so long, which keeps the leaders spread.
@@ -72,7 +72,7 @@ final class GroupReconciler {
         Layout layout = catalogue.layout();
         if (layout.cluster() == 0) {
             found();
-            // No leader lets a member apply its log until that has told its new address.
+            // A member that has moved gets no commits from the leader until it has registered its new address.
             client.peers().layout().member(self).filter(me -> isMe(me) && !me.address().equals(admission.address()))
                     .ifPresent(this::isRegistered);
             return true;
@@ -141,7 +141,7 @@ final class GroupReconciler {
         return !groups.consistsOf(CATALOGUE, voters(CATALOGUE, layout)) && !isGoneFromCatalogue();
     }
 
-    /// A leader stops sending entries to a node that is out, so that may never see the last one.
+    /// Asks the other members, since a leader stops sending entries to a removed node, which may thus never see its own removal.
     private boolean isGoneFromCatalogue() {
         return neighbours.responding().stream().flatMap(node -> client.peers().describe(node, RETURN_AFTER).stream())
                 .flatMap(status -> status.replicas().stream())
@@ -207,7 +207,7 @@ final class GroupReconciler {
             }
         });
         if (proposer.replica().contents() instanceof Structures structures && errand.isDone()) {
-            // The client that destroyed it has not got as far.
+            // Drops a structure that a client has destroyed in the catalogue, but not in its group.
             structures.slots().stream().filter(slot -> catalogue.isDestroyed(new Place(group, slot))).findAny()
                     .ifPresent(slot -> errand = proposer.propose(Command.repeatable(slot, new Operation.Drop()), null, 0));
         }

@@ -2,10 +2,10 @@ package io.leasehold.replication;
 
 import io.leasehold.lease.internal.ledger.Budget;
 
-/// Notices that replicas outgrow the Java heap, while the node can still say so. A replica cannot refuse what its group has taken without
-/// it. Thread-safe.
+/// Notices that replicas outgrow the Java heap, while the node can still report that. A replica cannot refuse an entry that the rest of its
+/// group has committed. Thread-safe.
 ///
-/// The ledger only estimates, and the heap may also be an application's. So both must be full.
+/// The ledger only estimates, and an application may share the heap. So both the ledger and the real heap must be full.
 final class HeapGuard {
     private static final double FULL_SHARE = 0.75;
     /// It asks for a collection only when the replicas have grown by this part of the heap since the last.

@@ -27,7 +27,7 @@ import java.util.concurrent.Executor;
 record LockService(String principal, ReplicaAccessPolicy guard, Proposer proposer, CatalogueState catalogue, Duration grace,
         TokenFloor tokens, Executor slow) {
     private static final int NAMES_MAX = 256;
-    /// A client waits so long for a leader without running out of time. For a longer grace, it is told that the lock is taken.
+    /// A client can wait this long for a leader without timing out. During a longer grace period, the node reports the lock as taken.
     private static final Duration UNTOLD_GRACE_MAX = Duration.ofSeconds(6);
     /// A floor cannot be taken back, so one with a digit too many must not push the tokens beyond what a double holds.
     private static final long FLOOR_MAX = 9_000_000_000_000_000L;

@@ -19,7 +19,7 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Judges whether a member's replicas can stand in for those of any other. One thread calls [#judge], and any may ask.
+/// Judges whether a member's replicas have caught up, so that another member may stop. One thread calls [#judge], and any may ask.
 ///
 /// Lag is measured in time, since a busy follower always lacks some entries, and a single one may be huge. A replica has caught up when
 /// it has applied what its leader had a moment ago. The member asks the leader for that: the commit index in an append may be as old as
@@ -42,7 +42,7 @@ final class MemberReadiness {
     private record Target(long index, long nanos) {
     }
 
-    /// Follows one replica on its way to its leader.
+    /// Tracks how far one replica lags behind its leader.
     private final class Pursuit {
         private boolean isReady;
         /// The oldest that the replica has not reached.

@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Deletes the replicas of groups that have moved away from this node. Only the keeper's thread uses it.
+/// Deletes the replicas of groups that have moved away from this node. Only the thread of `MemberUpkeep` uses it.
 ///
-/// This node's catalogue may be out of date, and a group may be moving back. So a replica goes only if all nodes of its group say that they
-/// do without it, and the catalogue's leader agrees after it has been muted. No leader can have counted on it then.
+/// This node's catalogue may be out of date, and a group may be moving back. So the node deletes a replica only if all nodes of the group
+/// say that they do without it, and the catalogue's leader confirms that after the replica has been muted. No leader can have counted on
+/// the replica then.
 final class OrphanReplicaCleaner {
     private static final System.Logger LOG = System.getLogger(OrphanReplicaCleaner.class.getName());
 

@@ -132,7 +132,8 @@ final class PeerMonitor {
         return groups.get().map(all -> all.voters(Place.CATALOGUE.group())).orElse(List.of());
     }
 
-    /// See [WallClocks#majorityMicros]. It asks for the clocks that it lacks, since the keeper polls only when all groups have loaded.
+    /// See [WallClocks#majorityMicros]. It asks for missing clock readings itself, since `MemberUpkeep` polls only when all groups have
+    /// loaded.
     OptionalLong majorityMicros() {
         List<Integer> voters = voters();
         OptionalLong time = clocks.majorityMicros(voters);

@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
 
 /// Knows how much more the other members can store, in their memory and on their Java heaps. Thread-safe.
 ///
-/// It keeps how much more room each has than this node. What this node applies meanwhile, that one mostly has to as well, so the
-/// difference stays true for longer than the room, and even while the member is down.
+/// It stores the difference between each member's room and this node's. The members mostly apply the same entries, so that difference stays
+/// accurate for longer than the room itself, even while a member is down.
 final class PeerRooms {
     /// A silent member counts for so long. That covers a restart, and a dead one does not limit the majority for good.
     static final Duration SILENCE_MAX = Duration.ofMinutes(5);

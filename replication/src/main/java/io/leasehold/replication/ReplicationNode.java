@@ -368,7 +368,7 @@ public final class ReplicationNode implements DurableNode {
         Groups all = groups;
         Peers others = peers;
         if (all != null && others != null) {
-            // The keeper learns it only in its next round, and a client that has just changed the members must see that.
+            // MemberUpkeep adopts the layout only in its next round, but a client must see its own change of the members at once.
             others.adopt(all.catalogue().layout());
         }
         return new NodeAnswer.Status(relocation.cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),

@@ -348,7 +348,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                 : objects.lack(spec);
         if (obstacle != null) {
             if (held == null) {
-                // Once it is attached and suspended, the keeper hands the group to a node that can run it.
+                // Once the object is attached and suspended, MemberUpkeep hands the group to a node that can run it.
                 CompletableFuture<Response> _ = proposer.propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
             }
             return now(new NodeAnswer.Suspended(false, obstacle));

@@ -211,8 +211,9 @@ final class StoppedMembers {
         return ages.getLast().time();
     }
 
-    /// A log stays ahead after a wrong date. Files that are older than their last entry may as well come from a clock that was behind, and
-    /// their time would then expire everything. So it counts only if this host's clock, too, says that the log lies in the future.
+    /// Chooses between the time of the log and that of its files. A wrong date leaves a log ahead for good. But the files may as well come
+    /// from a slow clock, and their time would then expire everything. So the files' time counts only if this host's clock, too, says that
+    /// the log lies in the future.
     private OfflineExporter.Age ageOf(int group, StoredGroup stored, Instant logged) {
         boolean isAheadOfFiles = logged.isAfter(written.plus(TOLERANCE));
         boolean isOutvoted = isAheadOfFiles && logged.isAfter(wallClock.instant().plus(TOLERANCE));

@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 /// Keeps a node whose directory is a copy from granting locks until their tokens exceed those granted since the copy was made.
 /// Thread-safe.
 ///
-/// Tokens follow the wall clocks, which usually sees to that. But while the catalogue's log is ahead of the clocks they only count up, and
-/// a copy cannot tell how far. Its leader then skips to their [ceiling][FencingTokens#ceiling], or waits for the operator if the log is
-/// beyond even that.
+/// Fencing tokens follow the wall clocks, which usually ensures that. But while the catalogue's log is ahead of the clocks, tokens only
+/// count up, and a copy cannot tell how far they have got. Its leader then skips to their [ceiling][FencingTokens#ceiling], or waits for
+/// the operator if the log is beyond even that.
 final class TokenFloor {
     private static final System.Logger LOG = System.getLogger(TokenFloor.class.getName());
     /// Only the first start notices a copy, so this empty file carries the doubt through restarts.
@@ -58,7 +58,7 @@ final class TokenFloor {
                 judge(catalogue).map(why -> new Response(0, new NodeAnswer.Suspended(false, why))).orElseGet(catalogue::redirect));
     }
 
-    /// Takes a round of the keeper.
+    /// Runs once in each round of `MemberUpkeep`.
     void round(Groups groups) {
         Proposer catalogue = groups.proposer(Place.CATALOGUE.group());
         if (catalogue == null || !groups.catalogue().locks().isReplicated()) {

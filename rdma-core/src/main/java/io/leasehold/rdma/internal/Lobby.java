@@ -8,7 +8,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// The connections of a listening port that have no answer yet, of which there may be only so many. Thread-safe.
+/// Holds a bounded number of connections that a listening port has accepted and not yet responded to. Thread-safe.
 ///
 /// An honest peer says at once who it is. So a newcomer to a full lobby takes the place of the one that has been silent for longest.
 public final class Lobby {

@@ -33,7 +33,8 @@ public final class FileWatch implements AutoCloseable {
     public FileWatch() {
     }
 
-    /// Adds files that change together, and takes them up. If one is missing or a pipe, which cannot be read twice, it ignores all.
+    /// Adds files that change together, and loads them. The watch ignores all of them if one is missing, or is a pipe, which cannot be read
+    /// twice.
     ///
     /// @param what what they hold, for the log
     /// @param reader reads them, and returns the action that puts them into effect; it throws if they are bad

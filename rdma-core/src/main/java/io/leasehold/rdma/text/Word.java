@@ -4,8 +4,8 @@ import java.text.Normalizer;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A word of a [WordFile] that remembers its double quotes. What they enclose is meant as it stands. Outside them, the syntax of other
-/// file formats is ambiguous, and the checks refuse it without quoting the word. Immutable.
+/// A word of a [WordFile] that remembers its double quotes. Quoted text is literal. In unquoted text, the checks refuse the syntax of other
+/// file formats as ambiguous, and their messages never show the word. Immutable.
 public final class Word {
     private static final List<Doubt> IN_ANY_WORD = List.of(
             new Doubt("(^|=)['`\\u00AB\\u00B4\\u2018-\\u201E]", "begins with a quote that does not group words; only \" does"),

@@ -27,7 +27,7 @@ public final class WordFile {
             Pattern.DOTALL);
     private static final Pattern OTHER_COMMENT = Pattern.compile("[" + BLANK + "]*+(;|//)");
     private static final Pattern NOT_TEXT = Pattern.compile("[\\p{Cc}\\uFFFD]");
-    /// Editors put them for straight ones, and they would silently become part of two names.
+    /// Editors substitute curly quotes for straight ones, and a quoted name would then silently split into two names.
     private static final Pattern CURLY_QUOTE = Pattern.compile("[\\u201C-\\u201E]");
 
     private WordFile() {
@@ -58,7 +58,7 @@ public final class WordFile {
     }
 
     /// As [#read], for a parser that refuses ambiguous words. It also gets the number of the line, from 1. A line that begins with `;` or
-    /// `//` is a comment too, since whoever withdraws a right in this way must not be left with it.
+    /// `//` is a comment too, so that a right which an operator comments out in this way is really withdrawn.
     public static void readWords(Path file, String expected, ObjIntConsumer<List<Word>> parser) {
         read(file, expected, line -> OTHER_COMMENT.matcher(line).lookingAt(), parser);
     }

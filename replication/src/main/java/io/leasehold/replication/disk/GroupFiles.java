@@ -34,12 +34,12 @@ public final class GroupFiles {
         return all(root).resolve(idOf(group).toString());
     }
 
-    /// They lie apart from the groups, so that an old copy of a group's whole directory is noticed too.
     /// How many members a group has by its files; 0 if they do not say.
     public static int voters(Path root, int group) throws IOException {
         return MembersFile.read(of(root, group)).voters();
     }
 
+    /// The watermarks lie apart from the groups, so that an old copy of a group's whole directory is noticed too.
     static Path watermarks(Path root) {
         return root.resolve("watermarks");
     }
@@ -102,7 +102,7 @@ public final class GroupFiles {
         return groups;
     }
 
-    /// As [#recover(Path, Identity)] for one group, which Ratis has closed while the node runs.
+    /// As [#recover(Path, DirectoryIdentity)] for one group, which Ratis has closed while the node runs.
     public static void recover(Path root, int group, DirectoryIdentity identity) throws IOException {
         carryOut(check(root, group, identity));
     }

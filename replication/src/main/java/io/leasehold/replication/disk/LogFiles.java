@@ -119,8 +119,8 @@ final class LogFiles {
         }
     }
 
-    /// Ratis takes all that it finds for synced. The bytes from `from` on may not be, and after a failed sync Linux keeps such pages in its
-    /// cache as if they were, so they are written again.
+    /// Ratis assumes that all bytes in a file are synced. Those from `from` on may not be, and after a failed sync Linux marks such cached
+    /// pages as clean. So this method writes them again.
     private static void settle(Path file, int from, int to, boolean isCut, Path renamed) throws IOException {
         if (isCut) {
             LOG.log(Level.WARNING, "cutting entries that were not completely written off the end of {0}", file);

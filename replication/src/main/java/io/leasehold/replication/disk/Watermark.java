@@ -15,9 +15,9 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 /// Records what a member has promised to its group, so that its next start notices a file that has gone back. It also syncs the names of
 /// the group's files, which Ratis does not. Thread-safe.
 ///
-/// The mark never runs ahead of what is durable, and is written before each promise. It is also synced before a vote, and before the
-/// first entry of a log file counts. Within a file it is synced in the background, because a second sync for each entry would only tell a
-/// disk that loses synced data during a power cut, and such a disk could lose the mark too.
+/// The mark never runs ahead of what is durable, and is written before each promise. It is also synced before a vote, and before the first
+/// entry of a log file counts. For later entries of a file it is synced in the background. A second sync per entry would only detect a disk
+/// that loses synced data during a power cut, and such a disk could lose the mark too.
 public final class Watermark implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(Watermark.class.getName());
 
@@ -102,7 +102,7 @@ public final class Watermark implements AutoCloseable {
         sync();
     }
 
-    /// Follows the sync of the entries that have replaced those.
+    /// Runs after the log has synced the entries that replace the truncated ones.
     public void afterTruncation() {
         isTruncating = false;
     }

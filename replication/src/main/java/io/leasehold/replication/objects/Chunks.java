@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The bytes of an object's snapshot as records of its group's: some of up to 64 KiB, and then an empty one. An instance reads them. Not
-/// thread-safe.
+/// Stores an object's snapshot as records of its group's snapshot: records of up to 64 KiB, and then an empty one. An instance of this
+/// class reads them back as a stream. Not thread-safe.
 public final class Chunks extends InputStream {
     private static final int BYTES = 64 << 10;
 

@@ -30,9 +30,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Decides what a directory is when it starts at another address than last time. Nothing in it tells a move from a copy, and an original
-/// that is silent may return. So directories that have all left their addresses *fork*: they take a new cluster id, with which they can
-/// never again talk to the originals. Any other needs consent. One thread at a time calls [#tryAdmit].
+/// Decides whether a data directory may start at another address than last time. Nothing in the directory tells a move from a copy, and a
+/// silent original may return. So if the directories have all left their addresses, they *fork*: they take a new cluster id, with which
+/// they can never again talk to the originals. Any other change of address needs consent. One thread at a time calls [#tryAdmit].
 public final class Relocation {
     private static final System.Logger LOG = System.getLogger(Relocation.class.getName());
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -206,8 +206,8 @@ public final class Relocation {
                 + ". For a second cluster with the same data, copy all directories, and name only the new addresses in --members"));
     }
 
-    /// A layout of the log as others get it. That log began under the original's id. A single member's log also has the original's address
-    /// for a moment, which would lead clients there.
+    /// Returns a logged layout as clients and other members see it. After a fork the log still has the original's cluster id. A single
+    /// member's log also has the original's address for a moment, which would lead clients to the original.
     public static Layout publish(Layout logged, DirectoryIdentity own) {
         if (logged.cluster() == 0 || own.cluster() == 0) {
             return logged;

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Takes a member whose directory was put back in time from "may have promised anything" to "has caught up". It asks all other members,
-/// since each vote and entry that it has forgotten was asked of it by one of them. Thread-safe.
+/// Recovers a member whose directory was rolled back, and which may thus have forgotten votes and acknowledged entries. It asks all other
+/// members, since one of them has requested each such vote or entry. Thread-safe.
 final class RewindRecovery {
     private static final System.Logger LOG = System.getLogger(RewindRecovery.class.getName());
 

@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
-/// Has the members remember each other's addresses and logs, and remind each other of those: at a start, before each vote, and with each
-/// poll. A member thus learns what its own directory cannot show, namely that it has moved on from there. Thread-safe.
+/// Has the members remember each other's addresses and log positions, and exchange them at a start, before each vote, and with each poll. A
+/// member thus learns what its own directory cannot show: that the directory is a stale copy, or was rolled back. Thread-safe.
 public final class Witnesses implements VoteGuard {
     private static final int CATALOGUE = Place.CATALOGUE.group();
     /// Each write costs two syncs.
@@ -50,7 +50,7 @@ public final class Witnesses implements VoteGuard {
     /// Whether this start has consent to take the member's place from a directory at another address.
     private volatile boolean isClaiming;
     private volatile @Nullable UncheckedIOException refusal;
-    // Only the keeper uses these.
+    // Only the thread of MemberUpkeep uses these.
     private CompletableFuture<?> saving = CompletableFuture.completedFuture(null);
     private long savedNanos;
 
@@ -100,7 +100,7 @@ public final class Witnesses implements VoteGuard {
         }
     }
 
-    /// Takes one of the keeper's rounds.
+    /// Runs once in each round of `MemberUpkeep`.
     ///
     /// @throws UncheckedIOException if the node must stop
     public void round(Groups groups) {
@@ -141,7 +141,7 @@ public final class Witnesses implements VoteGuard {
                         CompletableFuture.supplyAsync(() -> ask(node, wait), Threads.upkeep("leasehold-witness")::start)));
     }
 
-    /// Only a response counts as a report of logs, since any copy can call, and only the member is called.
+    /// Only a response counts as a report of logs. Any copy of a member can send a request, but only the real member receives one.
     private boolean ask(int node, Duration wait) {
         Introduction own = introduction(node);
         NodeAnswer answer = own.sendTo(node, peers.cluster(), peers, wait).orElse(null);

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.ratis.server.RaftServer;
 
-/// Restarts a follower's election timeout. Ratis's public methods do that only for a whole message, which is the cost that [Heartbeats]
-/// saves. With a version of Ratis that lacks this private one, each group sends its own heartbeats.
+/// Restarts a follower's election timeout by a private method of Ratis. The public methods do that only for a whole message, which is the
+/// cost that [Heartbeats] saves. If a version of Ratis lacks the private method, each group sends its own heartbeats.
 final class ElectionTimer {
 
     private static final Predicate<RaftServer.Division> RESTART = find();

@@ -22,8 +22,8 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /// Calls an election as soon as a group's leader has hung up and responds to no other replica, without waiting for the election timeout.
-/// Raft is safe whenever elections come. The question to the others stands for the pre-vote, which they would refuse so early. It keeps
-/// a replica that is cut off from deposing a working leader, and picks one candidate. Thread-safe.
+/// Raft is safe whenever elections come. A query to the other replicas replaces the pre-vote, which they would refuse so early. That query
+/// keeps a partitioned replica from deposing a working leader, and picks one candidate. Thread-safe.
 final class FastElection {
 
     private static final System.Logger LOG = System.getLogger(FastElection.class.getName());

@@ -60,7 +60,7 @@ public final class Groups implements AutoCloseable {
     private static final Duration HURRY = Duration.ofSeconds(1);
     /// Ratis does not tell when a single group has started.
     private static final Duration START_POLL = Duration.ofMillis(10);
-    /// Longer than the keeper of an idle node rests.
+    /// Longer than the pause between two rounds of `MemberUpkeep` at an idle node.
     private static final long SOON_MICROS = 7_000_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(2);
     /// A follower gets the leadership only if it lacks fewer entries, since the group takes no writes until it has them.

@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LogAppender;
 
-/// Coalesces the heartbeats of idle groups: one short message to a member stands for those of all groups in which it has nothing to learn.
+/// Coalesces the heartbeats of idle groups: one short message to a member replaces the heartbeats of all groups in which that member is up
+/// to date.
 ///
 /// Ratis sends a heartbeat when it has not heard from a follower for half an election timeout. This message comes a little earlier, and its
 /// confirmation counts as having heard. Whatever keeps a confirmation from coming thus only brings Ratis's own heartbeats back.

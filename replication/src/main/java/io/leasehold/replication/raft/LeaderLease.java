@@ -7,9 +7,9 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.server.DivisionInfo;
 import org.jspecify.annotations.Nullable;
 
-/// Implements the leader's part of the rule for one-sided reads: it grants authorities, and it does nothing while one of an earlier leader
-/// may last. `authority.pml` among the tests is the model of this rule. Only the proposer passes it, and any thread may ask for the
-/// authority.
+/// Implements the leader's part of the rule for one-sided reads. A leader grants *authorities*, which promise that no successor
+/// acknowledges a write for some time, and it proposes nothing while an earlier leader's authority may last. `authority.pml` among the
+/// tests models this rule. Only the proposer calls `pass`, and any thread may ask for the authority.
 final class LeaderLease {
     /// A clock may run so many tenths fast or slow, which is the most that Linux lets NTP slew it; chrony stays within 8.3 %.
     private static final int DRIFT_TENTHS = 1;

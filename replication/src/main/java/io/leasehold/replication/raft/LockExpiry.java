@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// Finds the holds whose terms are over, by this node's monotonic clock alone. It counts from when it first sees a renewal, which is after
-/// the holder began to count. A new leader therefore gives each holder a whole term. Only the keeper's thread uses it.
+/// Finds the lock holds whose terms are over, by this node's monotonic clock alone. The node counts a term from when it first sees the
+/// renewal, which is after the holder began to count. A new leader therefore gives each holder a whole term. Only the thread of
+/// `MemberUpkeep` uses it.
 final class LockExpiry {
     private final LongSupplier clock;
     private Map<LockTable.Row, Long> seenNanos = Map.of();

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 /// date, it goes on by this node's monotonic clock instead of waiting for them.
 final class LogClock {
 
-    /// It stands still for a lead up to this. The jitter of the clocks' readings must not leave it to a monotonic clock that runs fast.
+    /// Time stands still while the log leads the wall clocks by at most this much. Otherwise mere jitter in the readings could switch the
+    /// log to a monotonic clock that runs fast.
     private static final long JITTER_MICROS = 1_000_000;
 
     private final Supplier<OptionalLong> majorityMicros;

@@ -4,7 +4,8 @@ import com.google.common.collect.Comparators;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.protocol.TermIndex;
 
-/// The most that a replica may have promised and then forgotten, because its directory was put back in time. It acts as if it had.
+/// An upper bound on what a replica may have promised and then forgotten, because its directory was rolled back. The replica acts as if it
+/// had made these promises.
 ///
 /// @param term the latest in which it may have voted or followed
 /// @param last the last entry that it may have acknowledged

@@ -6,8 +6,8 @@ import org.apache.ratis.util.JvmPauseMonitor;
 
 /// Ends the thread by which Ratis deposes all leaders of a process that has been paused.
 ///
-/// That puts the entry in flight in doubt, even in a group of one replica, and does so again and again under a tight CPU limit. A leader
-/// that has really lost its followers finds that out from them.
+/// Such a step-down leaves the outcome of the entry in flight unknown, even in a group of one replica, and recurs under a tight CPU limit.
+/// A leader that has really lost its followers finds that out from them.
 final class PauseMonitor {
 
     private PauseMonitor() {

@@ -16,7 +16,7 @@ final class ProposalQueue<T> {
     /// The taker stops lingering when no request has come for this part of its time.
     private static final int LULLS = 4;
 
-    /// After a patient wait in vain, so many end at a lull.
+    /// After a full linger has failed to gather enough requests, this many lingers end as soon as requests stop coming.
     private static final int IMPATIENT_WAITS = 8;
 
     private final int batchBytes;
@@ -34,7 +34,7 @@ final class ProposalQueue<T> {
         this.batchBytes = batchBytes;
     }
 
-    /// Returns false, and adds nothing, if the backlog is closed.
+    /// Returns false, and adds nothing, if the queue is closed.
     boolean add(T request, int bytes) {
         lock.lock();
         try {
@@ -96,7 +96,7 @@ final class ProposalQueue<T> {
 
     /// Waits for a request, and removes the oldest ones that fit into a batch.
     ///
-    /// @return empty if the backlog is closed
+    /// @return empty if the queue is closed
     List<T> take() throws InterruptedException {
         lock.lock();
         try {

@@ -53,7 +53,7 @@ public final class Proposer {
     private static final long LINGER_NANOS_MAX = 20_000_000;
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
-    /// An entry that is full takes so much of short requests along.
+    /// A full entry still takes this many bytes of short requests along.
     private static final int RIDERS_BYTES = RatisSettings.ENTRY_BYTES / 2;
     private static final int SHORT_BYTES = 16 << 10;
     private static final long FORGETTING_MICROS = 1_000_000;

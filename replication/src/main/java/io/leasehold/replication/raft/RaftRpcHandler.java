@@ -86,8 +86,8 @@ final class RaftRpcHandler {
                 && ElectionTimer.restart(division);
     }
 
-    /// A node that returns to a group has its old name, and none of its old promises. It must neither make a majority for a peer that has
-    /// missed its leaving, nor replay the entries by which it was a member. So it begins with a snapshot of a time when it was none.
+    /// A node that rejoins a group has its old peer id, but none of its old promises. It must neither form a majority with a peer that has
+    /// missed its removal, nor replay the entries of its earlier membership. So it begins with a snapshot in which it is no member.
     private boolean admitsAnew(Request.Raft call) throws IOException {
         if (call.method() != Transport.SNAPSHOT) {
             return false;
@@ -157,8 +157,8 @@ final class RaftRpcHandler {
         return division.getRaftConf().getLogEntryIndex() > last.getIndex() && division.getRaftLog().contains(last);
     }
 
-    /// Ratis forgets all configurations from an append's first entry on, also those that stay in the log. The replica would go on with
-    /// former voters. So Ratis gets only a heartbeat, and the leader the response to its entries.
+    /// Ratis forgets all configurations from an append's first entry on, even those that stay in the log, and the replica would go on with
+    /// former voters. So this method passes only a heartbeat to Ratis, and itself acknowledges the entries to the leader.
     private CompletableFuture<AppendEntriesReplyProto> acknowledgeStored(AppendEntriesRequestProto request) throws IOException {
         TermIndex last = TermIndex.valueOf(request.getEntriesList().getLast());
         return server.appendEntriesAsync(request.toBuilder().clearEntries().setPreviousLog(last.toProto()).build()).thenApply(said ->
@@ -186,7 +186,7 @@ final class RaftRpcHandler {
             replica.snapshots().discardPieces();
         }
         LostPromises lost = lost();
-        // A leader never takes back what a follower has acknowledged, so an idle one would not send it again. The next one asks anew.
+        // An idle leader never resends entries that this replica acknowledged and lost. Deposing it makes the next leader check anew.
         return reply.getResult() == AppendEntriesReplyProto.AppendResult.INCONSISTENCY && request.getLeaderTerm() == lost.term()
                 && !request.getInitializing() ? depose(lost) : reply;
     }

@@ -241,7 +241,7 @@ public final class Replica extends BaseStateMachine {
     private void discard() {
         Export export = lastExport;
         if (export != null) {
-            // It would take all its structures for destroyed.
+            // The export would otherwise report all its structures as destroyed.
             export.cancel("its replica closes, or loads a snapshot");
         }
         GroupStateMachine old = machine;

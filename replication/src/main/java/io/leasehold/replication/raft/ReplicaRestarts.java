@@ -6,7 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// Paces the restarts of replicas that Ratis has closed, and gives up on one that keeps failing. Only the keeper's thread uses it.
+/// Paces the restarts of replicas that Ratis has closed, and gives up on a replica that keeps failing. Only the thread of `MemberUpkeep`
+/// uses it.
 final class ReplicaRestarts {
     private static final int RESTARTS_MAX = 6;
     /// A replica that has run for so long starts with a clean record. It may first replay its log for minutes, and only then fail.

@@ -17,7 +17,8 @@ final class SnapshotTransfers {
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
     /// A node that is starting refuses a few attempts.
     private static final int QUIET_FAILURES = 5;
-    /// The follower hears nothing during a check, so a leader may lose its majority in it, and must get further the next time.
+    /// How long a check of the snapshot stays valid. The follower hears nothing during a check, so the leader may lose its majority. Its
+    /// next attempt must then skip the check.
     private static final Duration CHECK_LASTS = Duration.ofSeconds(10);
 
     private final int group;

@@ -193,7 +193,8 @@ final class Snapshots implements StateMachineStorage {
         isWanted = true;
     }
 
-    /// Whether the latest has an entry, which the replica has applied. If not, it makes one due, but not again soon after a failure.
+    /// Whether the latest snapshot includes the applied entry `index`. If not, a new snapshot becomes due, but not again soon after a
+    /// failure.
     boolean cover(long index, long nowNanos) {
         Thread last = writer;
         boolean isWriting = last != null && last.isAlive();

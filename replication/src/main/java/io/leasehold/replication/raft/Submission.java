@@ -15,7 +15,7 @@ import org.apache.ratis.server.RaftServer;
 
 /// Has Ratis append an entry, and waits for its reply only while this node leads in that entry's term.
 ///
-/// A leader that steps down while it applies the entry may drop the request. Whoever waited on would block the group for good.
+/// A leader that steps down while it applies the entry may drop the request. An unbounded wait would then block the group for good.
 final class Submission {
     private static final System.Logger LOG = System.getLogger(Submission.class.getName());
     private static final Duration LOOK_PAUSE = Duration.ofMillis(100);

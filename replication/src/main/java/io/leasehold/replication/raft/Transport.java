@@ -152,7 +152,8 @@ public final class Transport implements RaftServerRpc {
         throw new Undelivered(header.getReplyId().toStringUtf8() + " answered " + answer, null);
     }
 
-    /// A follower that knows its cluster takes no message without the id, and the keeper learns that only in its next round.
+    /// A follower that knows its cluster takes no message without the cluster id, and `MemberUpkeep` adopts a new id only in its next
+    /// round.
     private long cluster() {
         RunningReplica names = peers.cluster() == 0 ? replicas.apply(Place.CATALOGUE.group()) : null;
         if (names != null && names.replica().contents() instanceof CatalogueState catalogue) {

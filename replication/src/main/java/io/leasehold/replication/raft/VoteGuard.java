@@ -5,7 +5,7 @@ public interface VoteGuard {
     /// The method of the call by which members introduce themselves.
     int INTRODUCE = Transport.INTRODUCE;
 
-    /// It waits for nothing.
+    /// The promises that this member may have forgotten in a group. It does not block.
     LostPromises lostIn(int group);
 
     /// Compares the logs with what other members remember of them.

@@ -11,8 +11,8 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.util.AwaitForSignal;
 
-/// Wakes one thread of Ratis, in place of Ratis's own signal. That is lost if it comes between the thread's check for work and its wait, so
-/// an applier polls every 100 ms, and a sender waits for its next heartbeat. This one is kept until the thread waits.
+/// Wakes one thread of Ratis, in place of Ratis's own signal. Ratis loses a signal that comes between the thread's check for work and its
+/// wait, so an applier polls every 100 ms, and a sender waits for its next heartbeat. This class keeps a signal until the thread waits.
 ///
 /// Ratis has no setting for it. A version that lacks the private fields keeps its own signals. Thread-safe.
 final class Wakeup extends AwaitForSignal {

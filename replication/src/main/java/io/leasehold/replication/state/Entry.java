@@ -9,7 +9,7 @@ import java.util.List;
 
 /// What a leader appends to the log.
 ///
-/// @param term in which the leader passed its gate; in another term the entry does nothing
+/// @param term the term in which the leader was cleared to propose; if the entry is logged in another term, it does nothing
 /// @param timeMicros the time of most members' wall clocks, as the leader knows it
 /// @param roomBytes how much the entry may add to the replicas
 public record Entry(long term, long timeMicros, long roomBytes, List<Item> items) {

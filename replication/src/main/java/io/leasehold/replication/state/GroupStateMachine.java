@@ -28,7 +28,8 @@ public final class GroupStateMachine {
     /// An entry with less room forgets lanes early. This belongs to the format of a log.
     public static final long SHORT_BYTES = 4 << 20;
 
-    /// The objects of an entry defer each for itself. Beyond this their clients have to ask again for what the objects have kept.
+    /// Limits the answers of all objects in one entry, since each object defers commands only by its own count. Beyond this limit a client
+    /// has to retry, and gets the answer that the object has kept.
     private static final long OBJECT_ANSWER_BYTES_MAX = 24 << 20;
 
     private final GroupContents contents;

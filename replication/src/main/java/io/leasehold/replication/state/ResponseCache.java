@@ -21,16 +21,17 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps the answer to the last command of each lane, so that a retry gets it instead of running again. Not thread-safe.
 ///
-/// It forgets old lanes. A command of an unknown lane runs only if its client has seen a later time than any forgotten answer has, for
-/// only then can it not have run before. The limits below decide what the log means, and so belong to its format.
+/// The cache forgets old lanes. A command of an unknown lane runs only if its client has seen a later time than that of any forgotten
+/// answer, since only then can it not have run before. The limits below decide what the log means, and so belong to its format.
 ///
-/// The bytes of a long answer do not: a replica that is short of memory drops them by itself, and still runs no retry.
+/// Whether a long answer stays in memory is not part of the format: a replica that is short of memory drops the answer by itself, and still
+/// runs no retry.
 final class ResponseCache {
     private static final long AGE_MICROS_MAX = TimeUnit.MINUTES.toMicros(10);
     private static final long BYTES_MAX = 96 << 20;
     /// What a lane counts besides its answer, which bounds their number at about 100,000.
     private static final int LANE_BYTES = 1 << 10;
-    /// A node that is nearly full forgets lanes after this time already, but for so many.
+    /// A nearly full node already forgets lanes at the age below, but keeps this many lanes.
     private static final int SPARE_LANES = 64;
     private static final long SPARE_AGE_MICROS = TimeUnit.SECONDS.toMicros(10);
     /// What an element or the outcome of an edit counts besides its value.

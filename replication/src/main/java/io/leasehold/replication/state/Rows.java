@@ -253,7 +253,8 @@ final class Rows {
         return image;
     }
 
-    /// The rows of one moment. The applier keeps a row here before it changes the table, so a reader looks here after it has read that.
+    /// A copy-on-write image of the rows. The applier saves the old row here before it changes the table, so a reader checks here after it
+    /// has read the table.
     final class Captured implements Image {
         private final BiConsumer<Captured, Consumer<byte[]>> writer;
         /// What each key that has changed since held before.

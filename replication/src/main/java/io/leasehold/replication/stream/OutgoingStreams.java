@@ -87,7 +87,7 @@ public final class OutgoingStreams implements Peers.Shortcut, AutoCloseable {
             return response;
         } catch (IOException e) {
             stream.close();
-            // Each of those could cost a caller its timeout too.
+            // The older idle streams may be dead too, and each could cost a caller its timeout.
             pool.closeIdleSince(startNanos);
             throw inDoubt(node, e);
         }
@@ -183,7 +183,7 @@ public final class OutgoingStreams implements Peers.Shortcut, AutoCloseable {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             } catch (RdmaException e) {
-                // Without a cause it is the node's own response. That runs 0.2.0, lacks TCP, or has a reason that a session will be told.
+                // Without a cause, the node itself has declined: it runs 0.2.0, lacks TCP, or has a reason that it will tell a session.
                 if (e.getCause() == null) {
                     return false;
                 }

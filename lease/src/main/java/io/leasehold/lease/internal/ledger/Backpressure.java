@@ -2,8 +2,8 @@ package io.leasehold.lease.internal.ledger;
 
 import io.leasehold.lease.CapacityException;
 
-/// Tells a call that found no room for the moment from one that never will. The control protocol has one reason for both, and released
-/// clients take no further one, so the words decide.
+/// Distinguishes a call that the node refused for a temporary lack of room from a call that will never fit. The protocol has one reason
+/// code for both, and released clients accept no new code, so the text of the message decides.
 public final class Backpressure {
     private static final String WORDS = "that the node has left for calls";
     private static final String TOO_LONG_WORDS = "for calls; start it with more --memory or -Xmx";

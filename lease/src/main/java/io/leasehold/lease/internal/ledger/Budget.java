@@ -92,7 +92,8 @@ public final class Budget {
         return transientRoom() < bytes(Kind.TRANSIENT);
     }
 
-    /// Whether even a short call has to wait, because what came without asking has overdrawn the room by half.
+    /// Whether even a short call has to wait, because unreserved data such as responses has overdrawn the transient room by over half its
+    /// guaranteed size.
     public boolean isFlooded() {
         return transientRoom() < -heapBytes / TRANSIENT_PART / 2;
     }

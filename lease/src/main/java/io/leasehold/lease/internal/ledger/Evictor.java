@@ -12,8 +12,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/// Has evictable data make way, in the background. The purpose that has the most gives some up, and within that the holder that has the
-/// most for its [Usage]. Thread-safe.
+/// Evicts data in the background. It picks the purpose with the most bytes, and within that purpose the holder with the most bytes relative
+/// to its [Usage]. Thread-safe.
 final class Evictor {
     /// A cache serves nobody during a step.
     private static final long STEP_BYTES = 128 << 10;

@@ -50,10 +50,10 @@ public final class Payer {
         return bytes <= Math.min(budget().storedRoom(), quotaBytes - bytes(Kind.STORED));
     }
 
-    /// Whether a call may take so much more. A principal gets no more than it leaves, so that its burst stalls no other.
+    /// Whether a call may buffer `bytes` more. A principal may take no more room than it leaves free, so that its burst stalls no other.
     ///
-    /// A lone call may take all the room. It counts as lone beside the little that its principal has in short calls and in the buffers of
-    /// streams, since a busy principal is never without that.
+    /// A lone call may take all the room. A call still counts as lone if its principal has a few bytes in short calls and stream buffers,
+    /// since a busy principal always has some.
     public boolean mayBuffer(long bytes) {
         long ownBytes = bufferedBytes();
         boolean isLone = ownBytes <= Math.min(bytes / 2, budget().heapBytes() / LITTLE_PART);
@@ -69,8 +69,8 @@ public final class Payer {
         return bytes(Kind.TRANSIENT);
     }
 
-    /// Whether `charge`, which is evictable, takes part in overdrawing the quota. A small one does not, or a large one that is idle
-    /// would starve it.
+    /// Whether the evictable `charge` must shrink because the principal exceeds its quota. A small charge is exempt, since a large idle
+    /// charge would otherwise starve it.
     boolean overdraws(Charge charge) {
         long limitBytes = quotaBytes;
         return limitBytes != Long.MAX_VALUE && bytes(Kind.EVICTABLE) > Math.max(limitBytes - bytes(Kind.STORED), limitBytes / 8)

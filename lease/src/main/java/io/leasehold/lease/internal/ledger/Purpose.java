@@ -31,11 +31,11 @@ public enum Purpose {
     enum Kind {
         /// The node refuses more.
         STORED,
-        /// It makes way.
+        /// The holder evicts data.
         EVICTABLE,
-        /// More has to wait.
+        /// Further requests wait.
         TRANSIENT,
-        /// The others get less.
+        /// The other kinds get less room.
         FIXED
     }
 

@@ -16,7 +16,7 @@ public final class ReservedNames {
     /// The length of an entry, and where it repeats a word that counts; see `Catalogue`.
     public static final int ENTRY_BYTES = 64;
     public static final int ENTRY_AGREED_AT = 8;
-    /// So many bits of its word tell one life of a name from another, and those above them name its node.
+    /// This many low bits of an entry's word tell the incarnations of a name apart. The bits above them hold the node's number.
     public static final int ENTRY_LIFE_BITS = 53;
     /// The longest name in a cluster, in bytes of UTF-8, since its names at the nodes are longer.
     public static final int CLUSTER_NAME_BYTES_MAX = 220;
@@ -37,7 +37,7 @@ public final class ReservedNames {
     public static final long LOCK_MARK = 0x4C48_4C4F_434B_0002L;
 
     private static final Pattern CATALOGUE_ENTRY = Pattern.compile(CATALOGUE_PREFIX + "(heap|named memory)/(.*)", Pattern.DOTALL);
-    /// A cluster appends the life of a name, and a resize the id of its copy or a heap that of a piece.
+    /// A cluster appends `@` and the incarnation of a name. After `~` comes the id of a resize's copy, or of a heap's piece.
     private static final Pattern SUFFIXES = Pattern.compile("(@[0-9a-f]{6,14})?(~[0-9a-f]{6,16})?\\z");
     private static final Pattern PART = Pattern.compile(".+@[0-9a-f]{9,14}", Pattern.DOTALL);
     private static final Pattern PIECE = Pattern.compile("(.+@[0-9a-f]{1,14})~([0-9a-f]{16})", Pattern.DOTALL);
@@ -47,7 +47,7 @@ public final class ReservedNames {
     private ReservedNames() {
     }
 
-    /// A program may have given a structure any other name, and commands must not pass that by.
+    /// Whether the library itself owns the entry. A program's structure may have any other name, and commands must not skip it.
     public static boolean isInternal(NameEntry entry) {
         return entry.name().startsWith(REPLICA_PREFIX) || entry.name().equals(REPLICATION)
                 || catalogued(new Target(entry.kind(), entry.name())).isPresent();
@@ -103,7 +103,7 @@ public final class ReservedNames {
         return CATALOGUE_PREFIX + (target.kind() == Kind.HEAP ? "heap/" : "named memory/") + target.name();
     }
 
-    /// The name of the cluster whose catalogue entry this is.
+    /// The cluster-wide name that `target` is the catalogue entry of; empty if `target` is no catalogue entry.
     public static Optional<Target> catalogued(Target target) {
         Matcher entry = CATALOGUE_ENTRY.matcher(target.name());
         return target.kind() == Kind.NAMED && entry.matches()

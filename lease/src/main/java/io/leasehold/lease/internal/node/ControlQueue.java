@@ -75,8 +75,8 @@ final class ControlQueue {
         return isBehind;
     }
 
-    /// Whether a message that had arrived when [#taken()] was `before` may not have been looked at. All that had arrived was, when as many
-    /// completions were taken since as their queue can hold.
+    /// Whether a message that had arrived when [#taken()] was `before` may still be unread. No such message is left once the queue's whole
+    /// capacity has been polled since then.
     boolean mayHoldMessageSince(long before) {
         return isBehind && taken - before < completions.capacity();
     }

@@ -60,7 +60,8 @@ final class HeapUpkeep {
     private final LongSupplier clock;
     private final long smallBytes;
     private final Map<UUID, Map<Long, Writer>> writers = new HashMap<>();
-    /// Has a heap once for each session that changes it by calls. The engine holds nothing between two calls, so no sweep waits for those.
+    /// Counts, for each heap, the sessions that change it by calls. The engine holds nothing between two calls, so no sweep waits for these
+    /// sessions.
     private final Multiset<NodeHeap> called = HashMultiset.create();
     private final Map<NodeHeap, Sweep> sweeps = new HashMap<>();
     private final Map<NodeHeap, Long> sweptNanos = new HashMap<>();

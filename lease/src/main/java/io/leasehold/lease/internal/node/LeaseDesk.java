@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Checks requests about leases, and queues them for the next commit of their session's partition. One thread at a time uses it.
+/// Checks lease requests, and queues them for the next commit of their session's shard. One thread at a time uses it.
 final class LeaseDesk {
     // No request waits longer; a client asks anew.
     private static final long PATIENCE_MAX_NANOS = 3_600_000_000_000L;

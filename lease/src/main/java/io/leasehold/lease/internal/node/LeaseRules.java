@@ -174,7 +174,8 @@ final class LeaseRules {
         return space.use() instanceof Use.OfSession own && (space.isPending() || !own.session().equals(session.id));
     }
 
-    /// In a heap whoever writes excludes others, and atomics without exclusion are for words that all clients treat so.
+    /// In a heap, WRITE needs an exclusive lease. So does ATOMIC, except in the root and the INDEX chunks, whose words all clients change
+    /// atomically.
     private static void checkHeapRule(Allocation space, int access, LeaseMode mode) throws RefusedException {
         NodeHeap heap = space.use().heap();
         if (heap != null && heap.users().isSealed() && writes(access)) {

@@ -52,8 +52,9 @@ final class MemoryWaits {
         this.clock = clock;
     }
 
-    /// If a request has a heap grow of which much waits for leases to end, has those expire that exclude nobody, and whose holders can
-    /// acquire others. They end at deadlines that their holders know, who may rely on them until then without using them.
+    /// If the request would grow a heap with much memory in quarantine, the node stops extending the `UNCHECKED` leases that hold that
+    /// memory up. Their holders can acquire new leases. The node does not revoke the old ones, since a holder may rely on a lease until its
+    /// deadline without using it.
     void makeRoom(NodeSession session, Request request) {
         if (lacks(request)) {
             NodeHeap lacking = heapOf(request);
@@ -96,8 +97,8 @@ final class MemoryWaits {
                 || desk.caches().expectsChunks() || desk.upkeep().expectsMemory(heap);
     }
 
-    /// What was free when a request came, but neither reclaimed nor zeroed: it waits for that, and for nothing that comes after but what
-    /// leases hold up that are about to end.
+    /// Bounds the wait of a request. The request waits for the memory that was free on its arrival, but not yet reclaimed or zeroed. Beyond
+    /// that, it waits only for memory that expiring leases hold up.
     ///
     /// @param scrubbedBytes as of [NodeMemory#scrubHorizon]
     /// @param reclaimedBatches as of [NodeHeap#reclaimHorizon], if it is about a heap

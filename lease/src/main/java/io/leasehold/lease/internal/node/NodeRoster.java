@@ -32,10 +32,11 @@ public final class NodeRoster {
     private final Permissions permissions;
     private final ClusterMemory memory;
     private final NavigableMap<Integer, Listing> listings = new TreeMap<>();
-    /// What a list of addresses says, which counts only while the roster names no other node. It makes no member of the node.
+    /// The provisional roster, which comes from a list of addresses. It counts only while the roster names no other node, and it does not
+    /// make this node a member.
     private final NavigableMap<Integer, Listing> provisional = new TreeMap<>();
     private final CompletableFuture<Void> acquainted = new CompletableFuture<>();
-    /// Differs from the roster's listing of this number once another node has taken that.
+    /// This node's own listing. It differs from the roster's listing once another node has taken this node's number.
     private Listing own;
     private long volatileCluster;
     private int durableBelow;
@@ -92,7 +93,8 @@ public final class NodeRoster {
         return hasListedPeers() ? List.of() : provisional.tailMap(from).values().stream().limit(RosterCodec.LISTINGS_MAX).toList();
     }
 
-    /// It takes the right to change the roster, since clients with one address dial what it lists.
+    /// Merges peers into the provisional roster. The session needs the right to change the roster, since clients that know only one address
+    /// dial the listed peers.
     Reply introduce(NodeSession session, List<Listing> news) throws RefusedException {
         check(session, news);
         if (news.stream().anyMatch(Listing::hasLeft)) {

@@ -20,7 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/// Tracks what a node has outside its cluster's names, so that clients give no name a second meaning. Only the control thread uses it.
+/// Tracks the names that a node has outside its cluster's catalogue, so that clients never give one name two meanings. Only the control
+/// thread uses it.
 final class OwnNames {
     /// A claim matters most until its client has created the name, so the oldest can go.
     private static final int CLAIMS_MAX = 1024;

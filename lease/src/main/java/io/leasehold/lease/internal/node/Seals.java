@@ -63,7 +63,7 @@ final class Seals {
     }
 
     private void begin(NodeHeap heap, long seal) throws RefusedException {
-        // A move needs no right to destroy, so it must not reach what a name leads to.
+        // A move needs no right to destroy, so it may seal only a partition, and never the root that a name resolves to.
         if (ReservedNames.ownerOf(heap.name()).isEmpty() || ReservedNames.idOf(heap.name()) == 0) {
             throw MemoryDesk.bad("heap '" + heap.name() + "' is no partition");
         }
@@ -118,7 +118,8 @@ final class Seals {
         return new Done();
     }
 
-    /// Nobody else changes the cell of a sealed heap, so a cell that has changed after a swap in doubt shows that this took effect.
+    /// Nobody else changes the cell of a sealed heap. So if the cell has changed after a swap with an unknown outcome, that swap has taken
+    /// effect.
     private boolean swap(long offset, Forward request) {
         for (int doubts = 0;; doubts++) {
             try {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One server thread of a node: it grants and ends the leases of its sessions, under a lock that only the control thread competes for.
 ///
-/// On a software device, the thread that has read a request takes the turn. The server's own thread takes the others, and ends leases at
-/// their deadlines. A lone server has no thread of its own, and the control thread stands in.
+/// On a software device, the thread that has read a request also serves it if the lock is free. The server's own thread serves the other
+/// requests, and ends leases at their deadlines. A lone server has no thread of its own, and the control thread stands in.
 final class Server implements LeaseShard.Owner, ControlLoop.Turns {
     /// It is fair, so that neither a busy server nor a busy control thread keeps the other from its deadlines.
     private final ReentrantLock lock = new ReentrantLock(true);
@@ -109,7 +109,7 @@ final class Server implements LeaseShard.Owner, ControlLoop.Turns {
         return readsRequests && queue.isBehind();
     }
 
-    /// Returns whether a deadline comes before the thread's next look, which moves there.
+    /// Moves the thread's next wake-up forward to an earlier deadline, and returns whether there was one.
     private boolean advanceLook() {
         long nextNanos = partition.nextNanos();
         boolean isEarlier = nextNanos < looksNanos && !isStopped;
@@ -119,7 +119,7 @@ final class Server implements LeaseShard.Owner, ControlLoop.Turns {
         return isEarlier;
     }
 
-    /// Queues what is due. The thread keeps a look that is still to come even if its lease has gone, or each grant would wake it.
+    /// Queues what is due. A future wake-up stays even if its lease has gone, since each grant would otherwise have to wake the thread.
     void expire(long nowNanos) {
         partition.expire(nowNanos);
         if (looksNanos <= nowNanos) {

@@ -94,7 +94,7 @@ final class Servers {
         ended.clear();
     }
 
-    /// Runs commits until nothing is queued. The end of one partition's lease may let in another's.
+    /// Runs commits until nothing is queued. A lease that ends in one shard may unblock a lease in another.
     void commit() {
         boolean hasWorked;
         do {
@@ -112,7 +112,7 @@ final class Servers {
         commit();
     }
 
-    /// Has those leases that exclude nobody not be extended any more.
+    /// Stops extending the `UNCHECKED` leases among `claims`.
     void letExpire(Collection<Claim> claims) {
         claims.forEach(LeaseRegister::letExpire);
         commit();

@@ -16,7 +16,7 @@ public final class Reuses {
 
     /// It counts from 1, and changes when a [HeapView] must no longer be used. A page of zeros thus vouches for nothing.
     private static final int LAYOUT = 0;
-    /// By the node's clock. A mapping outlives a node that is killed or paused, and this does not.
+    /// The offset of the deadline of all views, by the node's clock. A mapping outlives a killed or paused node, but the deadline passes.
     private static final int DEADLINE = 8;
     private static final int PASSED = 16;
     /// Counts the events.

@@ -10,8 +10,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps the descriptors and threads from clients that a node needs for its disk, its fellow members and the sessions that it has.
-/// Thread-safe.
+/// Reserves the file descriptors and threads that a node needs for its disk, the other members and its existing sessions, so that new
+/// clients cannot use them up. Thread-safe.
 public final class Headroom {
     /// A session over TCP has so many connections, and each of those a thread.
     private static final int PER_SESSION = 6;

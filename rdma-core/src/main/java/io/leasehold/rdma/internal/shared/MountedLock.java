@@ -8,11 +8,11 @@ import java.lang.invoke.MethodHandle;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// A lock for short steps that heartbeats and renewals share with the application's threads. A virtual thread keeps its carrier while it
-/// waits for it.
+/// A lock for short steps that heartbeats and renewals share with the application's threads. A virtual thread stays on its carrier while it
+/// waits for this lock.
 ///
-/// One that parked might get no carrier again for as long as the application computes. It would keep the locks and roles that it has, and
-/// since a release wakes only the first in line, all threads that queue behind it would wait too.
+/// A parked virtual thread might get no carrier for as long as the application computes. It would keep its locks and roles meanwhile. A
+/// release wakes only the first waiter, so all threads that queue behind it would wait too.
 public final class MountedLock extends ReentrantLock {
     private static final long serialVersionUID = 1;
     /// About as long as a write to a socket takes.

@@ -7,8 +7,9 @@ import java.util.function.Supplier;
 
 /// The one place where the library creates threads. Each has a name that begins with `leasehold-`.
 ///
-/// The JDK does not preempt virtual threads, so those of the application can keep all carriers for any time. Whatever keeps something
-/// alive, or tells of its loss, therefore runs on [Workers]. Each kind of job has its own, so that none waits behind a slower kind.
+/// The JDK does not preempt virtual threads, so the application's can occupy all carriers indefinitely. Jobs that renew a lease or restore
+/// a connection, or report its loss, therefore run on [Workers]. Each kind of job has its own pool, so that no job waits behind a slower
+/// kind.
 public final class Threads {
     /// The most platform threads of one kind.
     public static final int WORKERS_MAX = 64;

@@ -27,8 +27,8 @@ final class Penalties {
     /// The latest offender comes last. Guarded by this.
     private final SequencedMap<Peer, Pace> offenders = new LinkedHashMap<>();
 
-    /// The device tells apart the processes of one host and principal. A peer only claims it, so the other two keep a stranger from
-    /// running up the penalty of a device whose id it has learnt.
+    /// The device id tells apart the processes of one host and principal. The id is not authenticated, so host and principal keep a
+    /// stranger from running up the penalty of a device whose id it has learnt.
     record Peer(InetAddress host, String principal, long device) {
     }
 

@@ -9,8 +9,8 @@ import java.nio.channels.AlreadyConnectedException;
 import java.nio.channels.SocketChannel;
 import java.util.Set;
 
-/// A TLS connection in the guise of the channel that it runs on. A selector takes only [#plainOf] it, and does not show what
-/// [#hasBufferedInput] does. A write that leaves bytes over must be repeated with the same bytes. Thread-safe.
+/// Wraps a TLS connection as a socket channel. A selector accepts only the underlying channel from [#plainOf], and does not see the input
+/// that [#hasBufferedInput] reports. After a partial write the caller must offer the remaining bytes again. Thread-safe.
 public final class TlsChannel extends SocketChannel {
     private final SocketChannel plain;
     private final TlsSocket socket;

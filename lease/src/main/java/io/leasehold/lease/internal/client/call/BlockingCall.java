@@ -20,7 +20,7 @@ final class BlockingCall extends ClientCall {
     private final @Nullable AtomicInteger returning;
     private @Nullable ByteBuffer result;
     private @Nullable RuntimeException failure;
-    /// It publishes the two above.
+    /// A write to this field publishes `result` and `failure`.
     private volatile boolean isDone;
 
     /// @param returning counts the calls that are done while their callers have yet to run

@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// While calls are awaited, one thread *leads*: it reads the responses of all, and wakes each other caller once. The first caller takes
 /// that role, and hands it to the next when it has its own response. A worker leads where no caller can, and it connects and disconnects.
 ///
-/// A *quick* client makes only calls of the engine. Their responses come at once, so its callers leave the sending to the next leader,
-/// unless a round trip is long. The calls of another client may take any time, and may keep something alive. So its callers send by
-/// themselves, and no virtual thread leads them, since that might get no carrier.
+/// A *quick* client calls only the resident engine, which responds at once. Its callers therefore leave the sending to the next leader,
+/// unless the link has a long round trip. The calls of other clients may take any time, and may be renewals. Their callers therefore send
+/// by themselves, and a virtual thread never leads them, since it might get no carrier.
 final class CallClient {
 
     private static final System.Logger LOG = System.getLogger(CallClient.class.getName());
@@ -248,7 +248,7 @@ final class CallClient {
         }
     }
 
-    /// If it does not send, the last of the returning callers does, or else the leader.
+    /// Sends the queued calls, unless woken callers are about to add more. The last of those callers sends then, or else the leader.
     private void sendSoon(long nowNanos) {
         CallsInFlight now = line;
         if (now != null && (returning.get() == 0 || nowNanos - sentNanos > GATHER_NANOS) && state.isOpen()) {

@@ -51,13 +51,13 @@ abstract class ClientCall extends Outbox.Transfer {
         startNanos = SystemClock.NANOS.getAsLong();
     }
 
-    /// Passes on the result, of which one part is `null`. It runs once, and must not block.
+    /// Delivers either the result or the failure; the other argument is `null`. It runs once, and must not block.
     abstract void complete(@Nullable ByteBuffer result, @Nullable RuntimeException failure);
 
-    /// Follows its deadline, on the timer's thread, and may do so again.
+    /// Runs on the timer's thread when the call's deadline has passed, possibly more than once.
     abstract void expire();
 
-    /// Whether a thread waits for it that may read for all calls.
+    /// Whether the caller waits for this call on a thread that may lead, that is, read the responses of all calls.
     boolean mayLead() {
         return false;
     }

@@ -27,10 +27,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Leads the calls of a session to its node. Thread-safe.
+/// Routes the calls of a session to its node. Thread-safe.
 ///
-/// Those of the engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader here.
-/// A [renewal][RenewalMark] that would meet other calls takes a third.
+/// Calls of the resident engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader
+/// at the client. A [renewal][RenewalMark] takes a third stream if it would otherwise queue behind other calls.
 public final class SessionCalls {
     private final Connector connector;
     private final SessionState state;
@@ -85,8 +85,8 @@ public final class SessionCalls {
         return providers.isBusy() || renewals.isBusy();
     }
 
-    /// A short call passes a long one in the outbox, but not what lies in the buffers of the sockets. A queue pair has only a few messages
-    /// in flight.
+    /// Chooses the client for a provider's call. A renewal avoids a busy stream, since it cannot overtake data in the socket buffers. A
+    /// queue pair needs no such bypass, since it has only a few messages in flight.
     private CallClient providers() {
         return RenewalMark.isCurrentThread() && !providers.isIdle() && connector.hasStreams() && connector.isOffered(Feature.RENEWALS)
                 ? renewals : providers;

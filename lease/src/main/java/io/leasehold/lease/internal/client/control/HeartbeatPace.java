@@ -2,9 +2,9 @@ package io.leasehold.lease.internal.client.control;
 
 /// Decides which heartbeats a session sends. Not thread-safe.
 ///
-/// A *quiet* session holds no lease, is no writer and makes no one-sided access. It needs no close bound of the node's clock and cannot be
-/// recalled, so it skips some heartbeats. Those of all sessions fall on the same instants of the node's clock, since waking up costs the
-/// node more than a heartbeat does.
+/// A *quiet* session holds no lease, is no writer and makes no one-sided access. It needs no tight bound on the node's clock and cannot be
+/// recalled, so it skips some heartbeats. All sessions align their heartbeats to the same instants of the node's clock, since a wake-up
+/// costs the node more than a heartbeat does.
 public final class HeartbeatPace {
     private static final int PERIODS_MAX = 4;
     /// So many instants lie in a period. With fewer, a request would wait behind longer bursts.

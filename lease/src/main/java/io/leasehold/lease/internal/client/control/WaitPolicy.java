@@ -24,7 +24,7 @@ public final class WaitPolicy {
     static final long YIELD_NANOS = 200_000;
     static final long BUSY_SPIN_NANOS = 30_000;
     static final int BUSY_TRIALS = 16;
-    /// So many spins in vain does one pay for that succeeds.
+    /// One successful spin on busy cores earns the credit for this many failed spins.
     private static final int BUSY_REWARD = 4;
     private static final int BUSY_CREDIT_MAX = 64;
     private static final int SKIPS_MAX = 16;

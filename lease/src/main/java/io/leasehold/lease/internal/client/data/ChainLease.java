@@ -10,8 +10,8 @@ public interface ChainLease {
     /// Whether it has an rkey for the side queue pair of `generation`.
     boolean hasSideKey(int generation);
 
-    /// Counts a use that has lacked such a key, and returns where to put one. That is `null` before `usesMin` of them, and for a lease that
-    /// can have none.
+    /// Counts a use for which the lease had no side key, and returns the table for such keys. Returns `null` until there have been
+    /// `usesMin` such uses, and for a lease that cannot have side keys.
     @Nullable SideBindings noteMissingKey(int usesMin);
 
     /// Whether the lease expires.

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 
 /// Holds the rkeys that one lease has on side queue pairs. Thread-safe.
 ///
-/// The generation of such a pair is negative. Its lowest bits are the pair's index, and a later pair of that index has a lower one.
+/// A side queue pair has a negative generation, whose lowest bits are the pair's index. Each new pair at an index gets a lower generation.
 public final class SideBindings {
     /// A generation for which no lease has a key.
     static final int NO_PAIR = Integer.MIN_VALUE;

@@ -26,7 +26,7 @@ final class SidePair {
     private static final System.Logger LOG = System.getLogger(SidePair.class.getName());
     /// A pair is closed after so many ticks without enough use, and the client waits as long when the node has refused one.
     private static final int QUIET_TICKS = 20;
-    /// As in the recovery of the main pair, of the time that a request may take.
+    /// Divisors of the request timeout, which give the limits for a fence and for silence. The main pair's recovery does likewise.
     private static final int FENCE_SHARE = 2;
     private static final int SILENCE_SHARE = 4;
 
@@ -192,7 +192,7 @@ final class SidePair {
         return own == null ? 0 : own.path.doorbells();
     }
 
-    /// Has all that is on the way end.
+    /// Breaks the queue pair, which ends all operations in flight on it.
     void abort() {
         Line now = line;
         if (now != null && now.path.breakPair(now.pair)) {

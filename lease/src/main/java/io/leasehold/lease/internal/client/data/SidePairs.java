@@ -14,18 +14,19 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the chains that their threads wait for, and spreads them over further queue pairs when they keep meeting on one. Thread-safe.
+/// Runs the work chains whose threads wait for them, and spreads chains that keep colliding over side queue pairs. Thread-safe.
 ///
-/// A side queue pair has a completion queue of its own, and a key of its own for each lease that is used often on it. It is only a
-/// shortcut: whatever it cannot take or finish goes to the main [ChainPath], so only that one recovers.
+/// A side queue pair has its own completion queue, and its own rkey for each lease that is used often on it. It is only an optimisation: a
+/// chain that it cannot take or finish goes to the main [ChainPath], so only the main path needs recovery.
 public final class SidePairs {
-    /// A collision counts so much, and a post without one takes 1 off. So the session's own extensions drive no chain away.
+    /// A post that finds other work in flight adds this to its chain's score, and any other post subtracts 1. The session's own lease
+    /// extensions thus do not drive a chain to another queue pair.
     private static final int COLLISION_SCORE = 8;
     private static final int SCORE_MAX = 128;
     /// A chain on a side queue pair looks for other threads once in so many posts, and returns when it has been alone for so many.
     private static final int POSTS_PER_LOOK = 64;
     private static final int LONELY_POSTS_MAX = 32 * POSTS_PER_LOOK;
-    /// So many uses are worth a key for a lease, and so many in a tick a connection.
+    /// A lease gets a side key after this many uses, and a side queue pair is connected after this many uses in one tick.
     private static final int USES_MIN = 256;
     /// 2^32 divided by the golden ratio.
     private static final int SPREAD = 0x9e3779b9;
@@ -114,8 +115,8 @@ public final class SidePairs {
         }
     }
 
-    /// Threads that share a queue pair also share its system calls. That counts for more over TCP, and over shared memory when they are
-    /// more than the cores.
+    /// Threads that share a queue pair also share its system calls. That saving outweighs the contention over TCP, and over shared memory
+    /// when there are more threads than cores.
     private boolean mayHaveSides() {
         return connector.isOffered(Feature.SIDE_PAIRS)
                 && (isEager || (!connector.isOverTcp() && (!connector.isOverSharedMemory() || onTheWay() < sides.size())));
@@ -163,7 +164,7 @@ public final class SidePairs {
         return sides.stream().mapToLong(SidePair::doorbells).sum();
     }
 
-    /// Has all that is on the way end.
+    /// Ends all operations in flight on the side queue pairs.
     public void abort() {
         sides.forEach(SidePair::abort);
     }

@@ -118,7 +118,7 @@ final class Admissions {
             changes.write(core, members.listings());
             return keepOut(core, "was given up while it was unreachable; it can join again after a restart");
         }
-        // A service manager restarts a node that the operator takes for gone, and is about to switch off.
+        // A service manager may restart a node that the operator believes gone, and whose host is about to be switched off.
         if (own.isAbsent() && members.hasLeft(node) && !readmits) {
             return keepOut(core, "has left the cluster, and only `rebalance` admits it again");
         }
@@ -141,7 +141,8 @@ final class Admissions {
         return false;
     }
 
-    /// What a node states counts, unless that is nothing, or a loopback address while the command has reached it by another.
+    /// Returns the address that the node states. It returns the dialled address instead if the node states none, or states a loopback
+    /// address although the client has reached it at another.
     static String addressOf(Standing standing, EndpointAddress dialled) {
         String reached = Listing.addressOf(dialled);
         return standing.address().isEmpty() || (isLoopback(standing.address()) && !isLoopback(reached)) ? reached : standing.address();

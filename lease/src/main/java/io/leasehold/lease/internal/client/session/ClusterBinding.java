@@ -20,10 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
-/// The cluster that a session has bound to. Each connection to a node and each roster passes it first. Thread-safe.
+/// Binds a session to one cluster, and checks each node and each roster against that cluster before the session uses them. Thread-safe.
 ///
-/// A session binds to the cluster of most of its listed nodes. It binds to another only if that has taken the place of the first as a
-/// whole: no member of the first responds, and most of its addresses belong to nodes that state those very addresses as their own.
+/// A session binds to the cluster that most of its listed nodes belong to. It rebinds only if a new cluster has replaced the old one as a
+/// whole: no old member responds, and most of the old addresses belong to nodes that state those very addresses as their own.
 public final class ClusterBinding {
     /// A cluster that has lost an election gets no other for so long.
     private static final long ELECTION_PAUSE_NANOS = 1_000_000_000;
@@ -141,7 +141,7 @@ public final class ClusterBinding {
             }
             merge(standing.cluster(), roster, standing.digest());
         }
-        // The node changes its listing before anybody else does, so only a second look tells that it has missed a change.
+        // A listing changes at its own node first, so the first response may just be stale. A second read shows a missed change.
         if (isReplaced(standing) && isReplaced(node.standing())) {
             members.noteMove(standing.node());
             return Verdict.refusing(report(node.address(), "another node has replaced node " + standing.node() + " at " + node.address()));
@@ -149,7 +149,8 @@ public final class ClusterBinding {
         return new Verdict(Optional.empty(), standing.cluster() == id && (standing.digest() != 0 || !members.hasRoster()));
     }
 
-    /// A cluster has its roster before its id, so only the other listed nodes can tell that it is a stranger's.
+    /// Whether the other listed nodes show that a roster is of a foreign cluster. A cluster has a roster before it has an id, so the id
+    /// cannot show that.
     private boolean isRefuted(EndpointAddress address, Standing standing, List<Listing> roster) {
         List<EndpointAddress> voters = members.likelySeeds(Election.VOTERS_MAX);
         return voters.size() > 1 && !standing.isDurable() && roster.stream()
@@ -341,13 +342,14 @@ public final class ClusterBinding {
                 responses -> responses.size() >= needed, Duration.ZERO);
     }
 
-    /// A number that has left may have a new node, and all members that could have said so may have gone since.
+    /// Asks at the addresses of former members. A new node may have taken such a member's number, and all members that knew of it may have
+    /// gone since.
     void askFormerMembers() {
         List<EndpointAddress> former = members.formerMembers().values().stream().limit(Election.VOTERS_MAX).map(members::parse).toList();
         Map<EndpointAddress, Verdict> _ = ParallelQuery.of(former, at -> enquirer.ask(at, this::learnIfOwn), _ -> false, Duration.ZERO);
     }
 
-    /// The cluster has given up this address, so another one that is found there is no candidate to succeed it.
+    /// The cluster has given up this address, so a foreign cluster that responds there is no candidate to succeed it.
     private Optional<Verdict> learnIfOwn(QueriedNode node) {
         return !node.offers(Feature.STANDING) || node.standing().cluster() != id ? Optional.empty() : Optional.of(learnFrom(node));
     }

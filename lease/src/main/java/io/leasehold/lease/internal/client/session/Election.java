@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 
 /// What the nodes at some addresses state about their clusters, and which cluster most of them belong to.
 ///
-/// A node without an id is new or has restarted, and so counts for no cluster. It counts *against* one that has another node of its number.
-/// Nodes of earlier releases state nothing.
+/// A node without a cluster id is new or has restarted, and so votes for no cluster. It votes *against* a cluster in which another node has
+/// its number. Nodes of earlier releases state nothing.
 final class Election {
     /// Of a longer list a client asks only so many.
     static final int VOTERS_MAX = 15;

@@ -38,7 +38,7 @@ public final class HeldLease implements ChainLease {
     private volatile @Nullable SideBindings sides;
     /// Threads may lose each other's updates.
     private int usesWithoutSideKey;
-    /// Whether the node may hold the lease for longer than its word, as it is known here, says.
+    /// Whether the lease may last longer at the node than the client's copy of the lease word says.
     private volatile boolean mayOutlive;
     private final LeaseEnding ending = new LeaseEnding();
     private volatile @Nullable Future<?> deadlineWatch;
@@ -148,7 +148,7 @@ public final class HeldLease implements ChainLease {
         return word == null ? "unlimited access" + range : mode + " lease " + id + range;
     }
 
-    /// After the deadline has moved at the node. If that was learned too late, and the lease has ended here, the node is told.
+    /// Runs after the node has moved the deadline. If the lease has ended at the client meanwhile, the session relinquishes it.
     ///
     /// @return whether the lease has not ended
     boolean extended() {
@@ -242,7 +242,7 @@ public final class HeldLease implements ChainLease {
         }
     }
 
-    /// Only such a lease is known to the node by its [#id].
+    /// The node knows a lease by its [#id] only if the lease has a deadline.
     @Override
     public boolean hasDeadline() {
         return word != null;

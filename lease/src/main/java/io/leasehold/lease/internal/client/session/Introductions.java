@@ -20,11 +20,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 
-/// Tells the volatile nodes of a session of each other before it first uses a structure's name, and notes which of them may have that name
-/// as their own. Thread-safe.
+/// Introduces the volatile nodes of a session to each other before the session first uses a structure's name. It also notes which nodes may
+/// have names of their own, outside the cluster's catalogue. Thread-safe.
 ///
-/// A node that knows its cluster gets no new names or lock holders of its own from current clients. So what it says after its introduction
-/// holds until it restarts, and in the usual case neither an `open` nor a lock asks anything.
+/// Current clients create no such names or locks at a node that knows its cluster. A node's response after its introduction therefore holds
+/// until the node restarts, and usually neither an `open` nor a lock needs a further request.
 final class Introductions {
     /// How long the rest may take once most have responded.
     private static final Duration GRACE = Duration.ofSeconds(1);
@@ -70,7 +70,7 @@ final class Introductions {
                 && (isStale || findings.epochs.entrySet().stream().anyMatch(one -> one.getValue() != epochAt.applyAsLong(one.getKey())));
     }
 
-    /// The nodes of a longer list hear it from their neighbours.
+    /// The client introduces only the first nodes of a long list. The others learn the roster from their neighbours.
     private List<Integer> askedNodes() {
         return origin.numbers().stream().limit(Election.VOTERS_MAX).toList();
     }

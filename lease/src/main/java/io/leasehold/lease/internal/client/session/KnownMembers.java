@@ -211,7 +211,8 @@ public final class KnownMembers {
         return all.stream().filter(node -> !hasLeft(node)).toList();
     }
 
-    /// Only the roster decides these, because clients may have discovered different nodes. A node that joins takes over no role.
+    /// The candidates for the roles of registrar and lock node, by seniority, so that a node which joins takes over no role. Only the
+    /// roster decides this, because clients may have discovered different nodes.
     private Stream<Integer> candidates() {
         return Stream.concat(IntStream.range(0, REGISTRARS).boxed(), listings.tailMap(REGISTRARS).keySet().stream())
                 .sorted(Comparator.comparingLong(node -> listing(node).map(Listing::generation).orElse(0L)));

@@ -57,7 +57,7 @@ public final class NameListing {
         if (!hasCatalogue && !failures.isEmpty()) {
             throw failures.getFirst();
         }
-        // A released client frees a name only at node 0, and the others then lead to nothing.
+        // A released client frees a name only at node 0, which leaves dangling catalogue entries at the other registrars.
         return names.stream().filter(target -> bytes.containsKey(target) || !failures.isEmpty())
                 .map(target -> new NameEntry(target.kind(), target.name(), bytes.getOrDefault(target, 0L))).toList();
     }

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 
 /// Changes the roster for one command.
 ///
-/// A running node's listing changes at that node first, and only if it is the one that the command has seen. The node thus puts rival
-/// commands in order, and one that was paused cannot act on what it saw before. A node of 0.3.0 takes any later listing.
+/// A command changes a running node's listing at that node first, by a compare-and-set on the listing's version. The node thus serialises
+/// concurrent commands, and a paused command cannot act on stale state. A node of 0.3.0 accepts any later listing.
 ///
 /// @param at an open session at a member
 /// @param learn merges the roster of a session's node, or throws [NodeUnavailableException] if that is a stranger

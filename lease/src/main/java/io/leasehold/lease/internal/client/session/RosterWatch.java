@@ -50,7 +50,7 @@ public record RosterWatch(SessionlessQueries enquirer, Supplier<Standing> standi
             return false;
         }
         List<Listing> members = roster.get().stream().filter(listing -> !listing.hasLeft()).toList();
-        // Each node begins with another, so that they do not all ask the same.
+        // Each node begins with its own neighbour, so that the nodes do not all ask the same member.
         List<Listing> others = members.stream().filter(listing -> listing.node() != own.node())
                 .sorted(Comparator.comparing(listing -> listing.node() < own.node())).toList();
         for (Listing next : Iterables.limit(others, Election.VOTERS_MAX)) {

@@ -31,7 +31,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The state machine of a program's session at one node. It alone gets a connection back. Thread-safe.
+/// The state machine of a program's session at one node. No other class restores a lost connection. Thread-safe.
 ///
 /// | State | Event | Step | Next state |
 /// |---|---|---|---|
@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 /// | ended | A caller wants a successor. | [#succeed] | open, as another one |
 /// | any | The program closes it. | [#close] | closed |
 ///
-/// No caller sees a successor before the node has ended its predecessor, so a delayed request of that one cannot take effect afterwards.
+/// No caller sees a successor before the node has ended the old session, so a delayed request of the old session cannot take effect
+/// afterwards.
 public final class SessionLife {
     private static final System.Logger LOG = System.getLogger(SessionLife.class.getName());
     private static final String RESTARTED = "the node was restarted: what the session had there is gone";
@@ -159,7 +160,7 @@ public final class SessionLife {
         return page;
     }
 
-    /// Ends the session if it is with a node that the cluster has discarded. That may not know it, and serve what others have replaced.
+    /// Ends the session if the cluster has discarded its node. The node may not know of the discard, and may serve stale data.
     void endIfAt(int discarded) {
         SessionCore core = current();
         if (core.node() == discarded) {
@@ -291,7 +292,7 @@ public final class SessionLife {
         return latest.current();
     }
 
-    /// Returns what opens when there is one, or when there will be none.
+    /// Starts to connect a successor if one is needed. The latch opens when the successor exists, or when there will be none.
     private synchronized CountDownLatch wantSuccessor() {
         if (kind != Kind.SINGLE && succeeded.getCount() == 0 && !isClosed() && !latest.isOpen()) {
             CountDownLatch next = new CountDownLatch(1);

@@ -106,8 +106,8 @@ final class MappedFiles {
         }
     }
 
-    /// A thread that meets the zeros of a former space must not believe them. The node has changed the layout before it leaves a space out,
-    /// and otherwise the page that vouches for that layout goes first.
+    /// Blanks all other files. A reader must not trust the zeros of a blanked file. Either the node has changed the layout before it left
+    /// that file out, or this method first blanks the page that validates the layout.
     private void keepOnly(Set<Long> serials) {
         if (reuses != null && !serials.contains(reuses.serial)) {
             reuses.blank();

@@ -20,7 +20,8 @@ final class ViewKeeper {
     /// The pause between two looks at a heap that is moving into files.
     private static final long GROWTH_PAUSE_MAX_NANOS = 100_000_000;
     private static final long GROWTH_NANOS_MAX = 10_000_000_000L;
-    /// The node forgets a heap that nobody has asked for in three of these, and a keeper one that nobody has read in one.
+    /// The client renews a view at this interval, and drops a view that nobody has read for as long. The node forgets a heap after three
+    /// intervals without a request.
     private static final long RENEWAL_NANOS = 60_000_000_000L;
 
     private final Function<MappedFiles, Outcome> asking;

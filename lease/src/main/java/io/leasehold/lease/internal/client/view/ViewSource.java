@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// What a session's views have of it.
+/// The parts of a session that its views need.
 ///
 /// @param device the options of the client's device
 /// @param nodeClock bounds the clock of the node's options, by which entries expire

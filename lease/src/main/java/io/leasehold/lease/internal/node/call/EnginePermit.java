@@ -23,7 +23,8 @@ final class EnginePermit implements EngineHeapLock.Guest {
 
     /// A session counts as a writer of the heap for so many reviews after its last update.
     private static final int WRITING_REVIEWS = 4;
-    /// Its handles stay for so many, which saves a write after a rest from opening one. A program may have dropped them, though.
+    /// The session's handles stay open for this many reviews after its last update, so that a write after a pause need not reopen one. The
+    /// limit exists because a program may have dropped them.
     private static final int HANDLE_REVIEWS = 300;
 
     final NodeSession session;
@@ -90,7 +91,8 @@ final class EnginePermit implements EngineHeapLock.Guest {
         return true;
     }
 
-    /// The control thread learns of a new writer. One that is refused gets a review too, since its right may have come since the last.
+    /// Tells the control thread of a new writer. A session that may not write gets a review too, since the policy may have granted the
+    /// right since the last review.
     private void noteUpdate() {
         if (reviewsSinceUpdate.get() != 0) {
             reviewsSinceUpdate.set(0);

@@ -121,8 +121,8 @@ public final class NodeCalls {
                     thread -> dispatcher(session, thread), SystemClock.NANOS);
             keep(slot, served);
             if (index == ConnectionHello.FOR_RENEWALS) {
-                // The session's own charge covers the buffers of the other two. The node does not ask the payer for these few bytes,
-                // since a client must not lose its locks because the node is full.
+                // The session's own charge covers the buffers of its other two streams. The node skips the check for room here, since a
+                // client must not lose its locks because the node is full.
                 Charge buffers = authoriser.of(session).payer().charge(Purpose.CALLS, "");
                 buffers.set(2L * FrameStream.USUAL_BYTES);
                 CompletableFuture<Void> _ = served.ended().thenRun(buffers::close);

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves one stream of a session. Only the thread of its [StreamLoop] uses it, apart from the methods of [ServedConnection].
 ///
-/// A turn reads, runs the requests that have come, and then writes. A stream for the engine shares its loop with other sessions. It
-/// serves a request where that lies in the buffer, and takes none while a short response is unsent. So a client that does not read costs
+/// A turn reads, runs the requests that have come, and then writes. A stream for the engine shares its loop with other sessions. It serves
+/// each request in place in the input buffer, and takes no request while a short response is unsent. So a client that does not read costs
 /// the node only its buffers, which count in the ledger.
 final class ServedStream implements ServedConnection {
 

@@ -4,9 +4,8 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The live leases of a partition by the time at which they are due, in a heap with four children to a node. A `TimerQueue` would take
-/// an object for each. Leases that come one after the other with the same time, as those of a batch do, form a list, and only its head is
-/// in the heap. Not thread-safe.
+/// Orders the live leases of a shard by deadline, in a 4-ary heap. A `TimerQueue` would take an object for each lease. Consecutive leases
+/// with the same deadline, such as those of a batch, form a list, and only its head is in the heap. Not thread-safe.
 final class Deadlines {
     static final int NO_PLACE = -1;
     private static final int CHILDREN = 4;

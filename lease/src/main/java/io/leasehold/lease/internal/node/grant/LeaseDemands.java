@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The requests for leases of a [LeaseShard] that are in order and not answered: how they wait, and how they are answered.
+/// Keeps the valid lease requests of a [LeaseShard] while they wait, and responds to them.
 public final class LeaseDemands {
     private final long sessionTermNanos;
     private final LongSupplier clock;
@@ -153,7 +153,8 @@ public final class LeaseDemands {
         }
     }
 
-    /// Grants the lease no more, or ends it if it lives; one that a commit has begun ends when that finds the request answered.
+    /// Withdraws a lease that is not granted yet, or ends a live one. If a commit has begun the lease, that commit ends it when it finds
+    /// the request answered.
     private void drop(NodeLease lease) {
         switch (lease.state) {
             case STALLED, WAITING, READY -> {
@@ -168,7 +169,7 @@ public final class LeaseDemands {
         }
     }
 
-    /// The lease was granted, and lives: answers its request if it is the last of it.
+    /// Notes that a lease is live, and responds to its request if no other lease of that request is outstanding.
     void grant(LeaseDemand demand, NodeLease lease, long nowNanos) {
         activity.granted(lease);
         if (--demand.left > 0) {

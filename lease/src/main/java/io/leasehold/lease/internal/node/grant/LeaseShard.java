@@ -23,7 +23,7 @@ public final class LeaseShard {
     private final TimerQueue<Runnable> timerQueue;
     private final List<Runnable> due = new ArrayList<>();
 
-    /// The thread that serves a partition.
+    /// The thread that serves a shard.
     public interface Owner {
         /// Has it run a commit soon. Any thread may call this.
         void wake();
@@ -32,7 +32,7 @@ public final class LeaseShard {
         void ended(EndedLease lease);
     }
 
-    /// @param nodeLeases counts the leases of all partitions
+    /// @param nodeLeases counts the leases of all shards
     public LeaseShard(NodeOptions options, FabricPart device, int threads, AtomicInteger nodeLeases, Owner owner) {
         this.device = device;
         timerQueue = new TimerQueue<>();

@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The requests of one partition to relinquish leases. Each is answered when all their keys are dead.
+/// Holds one shard's requests to relinquish leases. The node responds to a request when the rkeys of all its leases are invalid.
 public final class PendingReleases {
     private final LeaseRegister register;
     private final ArrayDeque<Release> spare = new ArrayDeque<>();
@@ -44,7 +44,7 @@ public final class PendingReleases {
         this.register = register;
     }
 
-    /// Has the leases end that a request for others has brought along. It gets no answer about them.
+    /// Ends the leases whose release is piggybacked on a request for new leases. The client gets no response about those releases.
     public void endUnanswered(NodeSession session, LeaseMessage asked) {
         for (int i = 0; i < asked.releasedCount(); i++) {
             NodeLease lease = session.leases.get(asked.released(i));

@@ -11,8 +11,9 @@ import io.leasehold.rdma.internal.stream.Penalty;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/// Decides when a [ControlConnection] holds back its replies, because its client sends invalid requests or far too many heartbeats.
-/// That slows the client down, since one that asks on without its replies loses the connection. The connection's lock guards it.
+/// Decides when a [ControlConnection] holds back its replies, because its client sends invalid requests or far too many heartbeats. The
+/// client has to slow down then, since it loses the connection if it keeps sending without replies. The connection's lock guards this
+/// class.
 public final class ReplyThrottle {
     /// Twice the rate of a session with the shortest timeouts.
     private static final long BEAT_INTERVAL_NANOS = 2_000_000;
@@ -42,7 +43,8 @@ public final class ReplyThrottle {
         }
     }
 
-    /// Correct programs meet all other refusals, such as a conflict, a full node or a missing right, at any rate.
+    /// Only a bad request or an excess heartbeat is an offence. A correct program may meet other refusals arbitrarily often, such as a
+    /// conflict, a full node or a missing right.
     private boolean showsOffence(Reply reply) {
         if (reply instanceof BeatReply || reply instanceof Notices) {
             return beats.next(clock.getAsLong(), 0) > 0;

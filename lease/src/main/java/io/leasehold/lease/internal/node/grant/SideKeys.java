@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 
-/// Keeps the further keys that the leases of one session have on its side queue pairs. A window answers on one queue pair, so each key has
-/// an opening of its own. A lease keeps its range until all of them are dead. The lock of the session's server thread guards it.
+/// Keeps the extra rkeys that the leases of one session have on its side queue pairs. A memory window is bound to one queue pair, so each
+/// rkey has its own `Opening`. A lease keeps its range until all its rkeys are invalid. The lock of the session's server thread guards this
+/// class.
 public final class SideKeys {
     /// One session must not take all that the node has.
     private static final int KEYS_MAX = 1024;

@@ -70,8 +70,8 @@ public final class Account {
         return Math.max(0, quota.memoryBytes() - usedBytes);
     }
 
-    /// Whether it has no larger a share of the node's names than its quota is of the node's memory. Small allocations would otherwise take
-    /// all names.
+    /// Whether the principal may create another name. Its share of the node's names is limited to its quota's share of the node's memory,
+    /// since small allocations could otherwise take all names.
     public boolean mayAddName(long nodeBytes, int nodeNames) {
         return names < namesMax(nodeBytes, nodeNames);
     }

@@ -22,11 +22,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Has caches make way for whatever else needs a node's memory, and share the rest by their use. Only the control thread uses it.
+/// Shrinks caches when anything else needs the node's memory, and divides the rest among them by their recent use. Only the control thread
+/// uses it.
 ///
-/// Caches leave a *reserve* free, of the node and of their principal's quota, so that others seldom wait. When those have taken from it,
-/// the cache that has the most for its use empties a chunk. A cache may take from the reserve itself if another has far more than its
-/// share, or to get a longer range than its evictions have left.
+/// Caches leave a *reserve* of the node's memory and of their principal's quota free, so that other requests seldom wait. When those
+/// requests have taken from the reserve, the cache that is largest relative to its use empties a chunk. A cache may itself take from the
+/// reserve if another cache has far more than its share, or if it needs a longer range than its evictions have freed.
 public final class CacheMemory {
     private static final int RESERVE_PART = 16;
     /// The caches of a nearly full node keep so many times what they leave free.
@@ -49,7 +50,7 @@ public final class CacheMemory {
     private final Consumer<Collection<Claim>> letExpire;
     private final LongSupplier clock;
     private final Map<NodeHeap, Cache> caches = new LinkedHashMap<>();
-    /// Those that have allocated since they were last found to have their reserve.
+    /// The accounts that have allocated memory since their reserve was last found intact.
     private final Set<Account> charged = new LinkedHashSet<>();
     /// Chunks that go back to the node when they are empty and their leases have ended.
     private final Set<HeapChunk> yielding = new LinkedHashSet<>();
@@ -78,7 +79,7 @@ public final class CacheMemory {
         }
     }
 
-    /// @param letExpire has those of some leases that exclude nobody not be extended any more
+    /// @param letExpire stops extending the `UNCHECKED` leases among those that it is given
     public CacheMemory(NodeMemory memory, Consumer<Collection<Claim>> letExpire, LongSupplier clock) {
         this.memory = memory;
         this.letExpire = letExpire;
@@ -94,7 +95,7 @@ public final class CacheMemory {
         caches.remove(heap);
     }
 
-    /// Has `allocation` serve the engine of a heap, within what that may take if it is a cache.
+    /// Runs `allocation` for a heap's engine. If the heap is a cache, it may grow only by its allowance meanwhile.
     public <T> T limited(NodeHeap heap, HeapKind kind, long minBytes, Supplier<T> allocation) {
         Cache cache = caches.get(heap);
         if (cache == null) {

@@ -16,7 +16,7 @@ final class ChunkTable {
     private final Allocation[] spaces;
     /// Their offsets, and behind those one that no range has.
     private final long[] starts;
-    /// With these a check reads no space, each of which would be another miss of the cache.
+    /// The end of each space. A bounds check thus need not read the space's object, which would be another cache miss.
     private final long[] ends;
     private final int pageShift;
     /// For each page, the index from which to look for its spaces. Small ones share a page, and must not replace each other's hint.

@@ -23,12 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /// Lets a resident engine work in a heap beside the control thread.
 ///
-/// The engine holds the *gate* while it has pointers into the heap. The control thread passes the gate before it reuses a range, grants a
-/// conflicting lease or ends a session, so the engine needs no lease. The engine never waits for the control thread while it holds the
-/// gate, and a second lock keeps other requests out meanwhile. A [LockFreeMemory] takes neither, and finds out afterwards whether it has
-/// needed them.
+/// The engine holds the *gate*, a mutex, while it has pointers into the heap. The control thread takes the gate before it reuses a range,
+/// grants a conflicting lease or ends a session, so the engine needs no lease. The engine releases the gate before it waits for the control
+/// thread, and a second lock keeps other requests out meanwhile. A [LockFreeMemory] takes neither lock, and validates its reads afterwards.
 public final class EngineHeapLock {
-    /// The calls of other clients wait meanwhile, whereas a declined one can wait on its own.
+    /// Limits the engine's wait for extents. That wait blocks the calls of other clients, whereas a declined call waits alone.
     private static final Duration SUPPLY_WAIT = Duration.ofMillis(250);
     private static final long EXTENT_BYTES_MAX = 1 << 20;
     private static final int EXTENT_PART = 256;

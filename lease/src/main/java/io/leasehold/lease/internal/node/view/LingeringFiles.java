@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// Accounts for the files that the node has given up while a reader still has them. The seals keep even the node from freeing their pages.
 /// Only the control thread uses it.
 ///
-/// An orderly reader lets go within a second. What a paused or hostile one keeps may take the room that the node's container has to spare.
-/// Beyond that, the node does not use a freed range again until its file has ended.
+/// A correct reader unmaps a file within a second. The files that a paused or hostile reader keeps may fill the spare memory of the node's
+/// container. Beyond that, the node reuses a freed range only after all readers have let go of its file.
 final class LingeringFiles {
     private static final System.Logger LOG = System.getLogger(LingeringFiles.class.getName());
 

@@ -40,13 +40,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Gives views of heaps to the sessions that may read them, vouches for those while the node runs, and takes them back. Only the control
-/// thread uses it.
+/// Gives views of heaps to the sessions that may read them, renews the views while the node runs, and revokes them. Only the control thread
+/// uses it.
 ///
 /// Nobody can take a mapping out of another process. So when one reader's right ends, the node ends the views of all, and moves the heap
 /// out of its files. The other readers then get new ones.
 public final class ViewDesk {
-    /// How long a reader believes a node that has stopped. It is less than a discard waits for clients.
+    /// How long a view stays valid after its node has stopped. A discard of the node waits longer than this for clients.
     static final Duration VALIDITY = Duration.ofMillis(200);
 
     private static final System.Logger LOG = System.getLogger(ViewDesk.class.getName());
@@ -79,7 +79,7 @@ public final class ViewDesk {
     private long reviewedNanos;
     private int readers;
 
-    /// What the desk has of its node.
+    /// The parts of the node that this class needs.
     ///
     /// @param mapsReads whether the node's settings allow views in other processes
     /// @param secret unknown to clients

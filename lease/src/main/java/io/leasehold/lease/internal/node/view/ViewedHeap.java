@@ -89,7 +89,8 @@ final class ViewedHeap {
         }
     }
 
-    /// Ends all views at once for those who keep to the rules. The others need the files [taken away][PageMover#hide].
+    /// Ends all views at once for readers that follow the protocol. Other readers lose access only when the files are
+    /// [taken away][PageMover#hide].
     void end() {
         residence.endViews();
         if (page != null) {
