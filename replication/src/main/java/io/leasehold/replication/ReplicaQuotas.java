@@ -8,7 +8,9 @@ import io.leasehold.lease.Quota;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.LockTable;
+import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.time.Duration;
@@ -135,8 +137,8 @@ final class ReplicaQuotas {
         Groups all = Objects.requireNonNull(groups.get());
         return all.catalogue().after("").filter(structure -> guard.may(principal, structure.spec().target(), true))
                 .flatMap(structure -> structure.places().stream()).mapToLong(place -> {
-                    var proposer = all.proposer(place.group());
-                    var held = proposer == null ? null : proposer.replica().find(place.slot());
+                    Proposer proposer = all.proposer(place.group());
+                    ReplicaState held = proposer == null ? null : proposer.replica().find(place.slot());
                     return STRUCTURE_BYTES + (held == null ? 0 : held.storedBytes());
                 }).sum();
     }

@@ -97,7 +97,7 @@ import org.jspecify.annotations.Nullable;
 /// operation waits for that. If the node has restarted, operations throw [io.leasehold.lease.NodeRestartedException].
 ///
 /// A map with [replicas][MapBuilder#replicas] survives its nodes. Its writes go through a replicated log, and its entries expire by the
-/// wall clock of that log's leader.
+/// log's clock, which follows the median of the members' wall clocks.
 ///
 /// Every operation ends within [MapOptions#timeout()] (and what a request that is under way takes), with a
 /// [io.leasehold.lease.LeaseException] if need be. [io.leasehold.lease.OutcomeUnknownException] means that the connection broke

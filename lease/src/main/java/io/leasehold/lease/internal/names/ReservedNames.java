@@ -42,7 +42,7 @@ public final class ReservedNames {
     private static final Pattern PART = Pattern.compile(".+@[0-9a-f]{9,14}", Pattern.DOTALL);
     private static final Pattern PIECE = Pattern.compile("(.+@[0-9a-f]{1,14})~([0-9a-f]{16})", Pattern.DOTALL);
     private static final Pattern ARENA_PART = Pattern.compile("(.+)/(cluster-)?part-[0-9a-f]{16}", Pattern.DOTALL);
-    private static final long LIFE_MASK = (1L << 53) - 1;
+    private static final long LIFE_MASK = (1L << ENTRY_LIFE_BITS) - 1;
 
     private ReservedNames() {
     }

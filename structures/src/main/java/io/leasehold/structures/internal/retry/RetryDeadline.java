@@ -37,8 +37,8 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
     }
 
     /// The same deadline with another value of `waits`. A caller that waits out an outage in its own loop passes false.
-    public RetryDeadline waiting(boolean itself) {
-        return new RetryDeadline(what, setting, pacing, startNanos, timeoutNanos, itself);
+    public RetryDeadline waiting(boolean mayWait) {
+        return new RetryDeadline(what, setting, pacing, startNanos, timeoutNanos, mayWait);
     }
 
     /// The same for a step that is in doubt if it is cut short. The step gets at least `nanos`, or the whole timeout if that is less.

@@ -24,7 +24,7 @@ import java.util.function.IntPredicate;
 final class Admissions {
     private static final System.Logger LOG = System.getLogger(Admissions.class.getName());
 
-    private final ClusterBinding allegiance;
+    private final ClusterBinding binding;
     private final KnownMembers members;
     private final RosterChanges changes;
     private final Function<EndpointAddress, SessionLife> probe;
@@ -32,10 +32,10 @@ final class Admissions {
     private final Consumer<String> notes;
     private final Map<EndpointAddress, Standing> seen = new LinkedHashMap<>();
 
-    Admissions(ClusterBinding allegiance, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, boolean readmits,
+    Admissions(ClusterBinding binding, RosterChanges changes, Function<EndpointAddress, SessionLife> probe, boolean readmits,
             Consumer<String> notes) {
-        this.allegiance = allegiance;
-        members = allegiance.members();
+        this.binding = binding;
+        members = binding.members();
         this.changes = changes;
         this.probe = probe;
         this.readmits = readmits;
@@ -66,12 +66,12 @@ final class Admissions {
     }
 
     private boolean isOwn(EndpointAddress address, Standing standing) {
-        return allegiance.objection(address, standing).isEmpty();
+        return binding.objection(address, standing).isEmpty();
     }
 
     private Optional<Standing> examine(EndpointAddress address) {
         return visit(address, core -> {
-            ClusterBinding.Verdict _ = allegiance.learnFrom(core);
+            ClusterBinding.Verdict _ = binding.learnFrom(core);
             return RosterChanges.standingOf(core);
         });
     }
@@ -114,7 +114,7 @@ final class Admissions {
         if (core.epoch() != standing.epoch() || standing.hasLeft()) {
             return false;
         }
-        if (!own.isAbsent() && (members.hasLeft(node) || allegiance.isReplaced(standing))) {
+        if (!own.isAbsent() && (members.hasLeft(node) || binding.isReplaced(standing))) {
             changes.write(core, members.listings());
             return keepOut(core, "was given up while it was unreachable; it can join again after a restart");
         }

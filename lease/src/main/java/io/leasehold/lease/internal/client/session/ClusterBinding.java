@@ -30,7 +30,7 @@ public final class ClusterBinding {
     private static final System.Logger LOG = System.getLogger(ClusterBinding.class.getName());
 
     private final KnownMembers members;
-    private final SessionlessQueries enquirer;
+    private final SessionlessQueries queries;
     /// The last objection to each address, so that each is logged once.
     private final Map<EndpointAddress, String> logged = new ConcurrentHashMap<>();
     private final ReentrantLock electing = new ReentrantLock();
@@ -54,17 +54,17 @@ public final class ClusterBinding {
         }
     }
 
-    ClusterBinding(KnownMembers members, SessionlessQueries enquirer) {
+    ClusterBinding(KnownMembers members, SessionlessQueries queries) {
         this.members = members;
-        this.enquirer = enquirer;
+        this.queries = queries;
     }
 
     KnownMembers members() {
         return members;
     }
 
-    SessionlessQueries enquirer() {
-        return enquirer;
+    SessionlessQueries queries() {
+        return queries;
     }
 
     /// 0 while the nodes state none.
@@ -80,7 +80,7 @@ public final class ClusterBinding {
         if (voters.size() < 2) {
             return List.of();
         }
-        Election election = new Election(enquirer, voters, Map.of(), Election.untilMostOf(voters.size()));
+        Election election = new Election(queries, voters, Map.of(), Election.untilMostOf(voters.size()));
         name = election.name().orElseThrow(() -> divided(election));
         id = election.id(name).orElseThrow(() -> divided(election));
         Map<EndpointAddress, Standing> votes = election.votes();
@@ -102,7 +102,7 @@ public final class ClusterBinding {
         });
         if (byDigest.size() > 1) {
             for (EndpointAddress address : byDigest.values()) {
-                Optional<Verdict> _ = enquirer.ask(address, found -> Optional.of(learnFrom(found)));
+                Optional<Verdict> _ = queries.ask(address, found -> Optional.of(learnFrom(found)));
             }
         }
     }
@@ -155,7 +155,7 @@ public final class ClusterBinding {
         List<EndpointAddress> voters = members.likelySeeds(Election.VOTERS_MAX);
         return voters.size() > 1 && !standing.isDurable() && roster.stream()
                 .anyMatch(listing -> !listing.hasLeft() && !members.seedAddresses().contains(members.parse(listing.address())))
-                && new Election(enquirer, voters, Map.of(address, standing), Election.untilMostOf(voters.size() - 1)).refutes(roster, name);
+                && new Election(queries, voters, Map.of(address, standing), Election.untilMostOf(voters.size() - 1)).refutes(roster, name);
     }
 
     private synchronized void merge(long cluster, List<Listing> roster, long itsDigest) {
@@ -217,7 +217,7 @@ public final class ClusterBinding {
     private void consider(EndpointAddress address, Standing candidate) {
         electing.lock();
         try {
-            boolean hasJustLost = candidate.cluster() == loser && enquirer.clock().getAsLong() - lostNanos < ELECTION_PAUSE_NANOS;
+            boolean hasJustLost = candidate.cluster() == loser && queries.clock().getAsLong() - lostNanos < ELECTION_PAUSE_NANOS;
             if (candidate.cluster() == id || hasJustLost) {
                 return;
             }
@@ -225,7 +225,7 @@ public final class ClusterBinding {
                 bind(candidate.cluster());
             } else {
                 loser = candidate.cluster();
-                lostNanos = enquirer.clock().getAsLong();
+                lostNanos = queries.clock().getAsLong();
             }
         } finally {
             electing.unlock();
@@ -250,7 +250,7 @@ public final class ClusterBinding {
 
     private boolean wins(EndpointAddress address, Standing candidate) {
         List<EndpointAddress> voters = voters();
-        return new Election(enquirer, voters, Map.of(address, candidate), Election.untilMostOf(voters.size() - 1)).id(name)
+        return new Election(queries, voters, Map.of(address, candidate), Election.untilMostOf(voters.size() - 1)).id(name)
                 .equals(Optional.of(candidate.cluster()));
     }
 
@@ -258,7 +258,7 @@ public final class ClusterBinding {
         if (!standsAtKnownAddress(candidate)) {
             return false;
         }
-        Election election = new Election(enquirer, voters(), Map.of(address, candidate),
+        Election election = new Election(queries, voters(), Map.of(address, candidate),
                 responses -> responses.stream().flatMap(Optional::stream).anyMatch(this::isMember));
         if (election.votes().values().stream().anyMatch(this::isMember)) {
             return false;
@@ -294,7 +294,7 @@ public final class ClusterBinding {
     }
 
     /// A route that admits only nodes of one cluster.
-    record Guarded(ClusterBinding allegiance, Route route) implements Route {
+    record Guarded(ClusterBinding binding, Route route) implements Route {
         @Override
         public EndpointAddress get() {
             return route.get();
@@ -308,14 +308,14 @@ public final class ClusterBinding {
         @Override
         public void admit(QueriedNode node) {
             requireId(node);
-            allegiance.learnFrom(node).objection().ifPresent(objection -> {
+            binding.learnFrom(node).objection().ifPresent(objection -> {
                 throw NodeUnavailableException.of(objection, null);
             });
         }
 
         /// A durable node without an id may be about to found another cluster, and it would not end the session then.
         private void requireId(QueriedNode node) {
-            if (allegiance.id != 0 && node.offers(Feature.STANDING)) {
+            if (binding.id != 0 && node.offers(Feature.STANDING)) {
                 Standing standing = node.standing();
                 if (standing.isDurable() && standing.cluster() == 0) {
                     throw NodeUnavailableException.of("the node at " + node.address() + " has not joined a cluster yet", null);
@@ -325,9 +325,9 @@ public final class ClusterBinding {
 
         @Override
         public void readmit(QueriedNode node, int number) {
-            allegiance.askRegistrars(number);
+            binding.askRegistrars(number);
             admit(node);
-            if (allegiance.members.isDiscarded(number) && !(node.offers(Feature.STANDING) && node.standing().hasLeft())) {
+            if (binding.members.isDiscarded(number) && !(node.offers(Feature.STANDING) && node.standing().hasLeft())) {
                 throw NodeUnavailableException.of("node " + number + " was discarded while it was unreachable, and does not know it yet",
                         null);
             }
@@ -346,7 +346,7 @@ public final class ClusterBinding {
     /// gone since.
     void askFormerMembers() {
         List<EndpointAddress> former = members.formerMembers().values().stream().limit(Election.VOTERS_MAX).map(members::parse).toList();
-        Map<EndpointAddress, Verdict> _ = ParallelQuery.of(former, at -> enquirer.ask(at, this::learnIfOwn), _ -> false, Duration.ZERO);
+        Map<EndpointAddress, Verdict> _ = ParallelQuery.of(former, at -> queries.ask(at, this::learnIfOwn), _ -> false, Duration.ZERO);
     }
 
     /// The cluster has given up this address, so a foreign cluster that responds there is no candidate to succeed it.
@@ -356,7 +356,7 @@ public final class ClusterBinding {
 
     private Optional<Boolean> tryLearn(int node) {
         for (EndpointAddress address : members.likelyRoutes(node)) {
-            if (enquirer.ask(address, found -> Optional.of(!found.offers(Feature.STANDING) || learnFrom(found).isInformed()))
+            if (queries.ask(address, found -> Optional.of(!found.offers(Feature.STANDING) || learnFrom(found).isInformed()))
                     .orElse(false)) {
                 return Optional.of(true);
             }

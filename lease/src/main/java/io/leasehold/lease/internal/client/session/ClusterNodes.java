@@ -151,7 +151,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         SessionCore core = own.first();
         List<ClusterMember> seed = List.of(new ClusterMember(0, core.state().node(), 0, 0, false));
         KnownMembers.Seeds seeds = new KnownMembers.Seeds(() -> seed, true, idleTimeout);
-        ClusterBinding allegiance = own.allegiance().orElseGet(() -> allegianceOf(seeds, device, options, ids));
+        ClusterBinding allegiance = own.binding().orElseGet(() -> allegianceOf(seeds, device, options, ids));
         ClusterNodes all = new ClusterNodes(seeds, allegiance, device, false, options, ids);
         all.borrowed = own;
         all.lives.set(core.node(), own);

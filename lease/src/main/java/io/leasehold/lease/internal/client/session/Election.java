@@ -30,15 +30,15 @@ final class Election {
     /// How long the rest may take once most have responded.
     private static final Duration GRACE = Duration.ofMillis(200);
 
-    private final SessionlessQueries enquirer;
+    private final SessionlessQueries queries;
     private final Set<EndpointAddress> responders;
     private final Map<EndpointAddress, Standing> votes = new LinkedHashMap<>();
 
     /// @param known a node that has been asked already
     /// @param suffice whether the election can do without the nodes that have not responded yet; an earlier release gives an empty vote
-    Election(SessionlessQueries enquirer, List<EndpointAddress> voters, Map<EndpointAddress, Standing> known,
+    Election(SessionlessQueries queries, List<EndpointAddress> voters, Map<EndpointAddress, Standing> known,
             Predicate<Collection<Optional<Standing>>> suffice) {
-        this.enquirer = enquirer;
+        this.queries = queries;
         Map<EndpointAddress, Optional<Standing>> responses = ParallelQuery.of(voters.stream().filter(at -> !known.containsKey(at)).toList(),
                 this::ask, suffice, GRACE);
         responders = responses.keySet();
@@ -50,7 +50,7 @@ final class Election {
     }
 
     private Optional<Optional<Standing>> ask(EndpointAddress address) {
-        return enquirer.ask(address, node -> Optional.of(node.offers(Feature.STANDING) ? Optional.of(node.standing()) : Optional.empty()));
+        return queries.ask(address, node -> Optional.of(node.offers(Feature.STANDING) ? Optional.of(node.standing()) : Optional.empty()));
     }
 
     /// The rule by which a silent minority of `voters` is not waited for: most have responded, and they do not disagree.
@@ -114,7 +114,7 @@ final class Election {
     private Set<Standing> opponents(long id, String name) {
         Map.Entry<EndpointAddress, Standing> member = votes.entrySet().stream().filter(vote -> vote.getValue().cluster() == id).findFirst()
                 .orElseThrow();
-        return opponents(id, name, () -> enquirer.ask(member.getKey(), node -> Optional.of(node.roster())).orElse(List.of()),
+        return opponents(id, name, () -> queries.ask(member.getKey(), node -> Optional.of(node.roster())).orElse(List.of()),
                 member.getValue().durableBelow());
     }
 
@@ -130,7 +130,7 @@ final class Election {
 
     /// A member has no id while its cluster is being founded, and after a restart.
     private boolean isMember(Listing listing, long id, long otherEpoch) {
-        return !listing.hasLeft() && ask(EndpointAddress.parse(listing.address(), enquirer.options().device().provider()))
+        return !listing.hasLeft() && ask(EndpointAddress.parse(listing.address(), queries.options().device().provider()))
                 .flatMap(vote -> vote).filter(found -> found.epoch() != otherEpoch
                         && (found.cluster() == id || (found.cluster() == 0 && found.node() == listing.node()))).isPresent();
     }

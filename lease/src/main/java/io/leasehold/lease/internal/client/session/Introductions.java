@@ -31,7 +31,7 @@ final class Introductions {
     private static final System.Logger LOG = System.getLogger(Introductions.class.getName());
 
     private final SessionNodes origin;
-    private final ClusterBinding allegiance;
+    private final ClusterBinding binding;
     private final IntToLongFunction epochAt;
     private final ReentrantLock surveying = new ReentrantLock();
     private volatile Findings findings = new Findings(Map.of(), Map.of(), List.of(), List.of());
@@ -44,9 +44,9 @@ final class Introductions {
     }
 
     /// @param epochAt of the latest session at a node, or 0; it asks nobody
-    Introductions(SessionNodes origin, ClusterBinding allegiance, IntToLongFunction epochAt) {
+    Introductions(SessionNodes origin, ClusterBinding binding, IntToLongFunction epochAt) {
         this.origin = origin;
-        this.allegiance = allegiance;
+        this.binding = binding;
         this.epochAt = epochAt;
     }
 
@@ -66,7 +66,7 @@ final class Introductions {
     }
 
     private boolean isDue() {
-        return !allegiance.members().isDurable
+        return !binding.members().isDurable
                 && (isStale || findings.epochs.entrySet().stream().anyMatch(one -> one.getValue() != epochAt.applyAsLong(one.getKey())));
     }
 
@@ -80,7 +80,7 @@ final class Introductions {
         SessionNodes now = origin.successor(0);
         Map<Integer, Response> responses = new TreeMap<>(ParallelQuery.of(asked.stream().filter(now::seemsWell).toList(),
                 node -> ask(now, node), some -> 2 * some.size() >= asked.size(), GRACE));
-        PeerSurvey survey = new PeerSurvey(allegiance.members(), allegiance.enquirer(), responses);
+        PeerSurvey survey = new PeerSurvey(binding.members(), binding.queries(), responses);
         Optional<String> objection = survey.objection();
         // One node among dead addresses may well stand alone.
         boolean isCluster = objection.isEmpty() && responses.size() > 1 && 2 * responses.size() > asked.size();
@@ -152,7 +152,7 @@ final class Introductions {
     }
 
     private boolean responds(int node) {
-        return allegiance.members().likelyRoutes(node).stream()
-                .anyMatch(address -> allegiance.enquirer().ask(address, _ -> Optional.of(true)).isPresent());
+        return binding.members().likelyRoutes(node).stream()
+                .anyMatch(address -> binding.queries().ask(address, _ -> Optional.of(true)).isPresent());
     }
 }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// What the nodes that have responded to a session know of each other, and whether that makes them one cluster.
-record PeerSurvey(KnownMembers members, SessionlessQueries enquirer, Map<Integer, Response> responses) {
+record PeerSurvey(KnownMembers members, SessionlessQueries queries, Map<Integer, Response> responses) {
     /// @param address at which other clients would find the node
     record Response(long epoch, String address, PeerPage page, List<Listing> provisional) {
         static Response of(SessionCore core) {
@@ -53,7 +53,7 @@ record PeerSurvey(KnownMembers members, SessionlessQueries enquirer, Map<Integer
     }
 
     private Optional<Standing> standingAt(String address) {
-        return enquirer.ask(members.parse(address),
+        return queries.ask(members.parse(address),
                 node -> Optional.of(node).filter(_ -> node.offers(Feature.STANDING)).map(QueriedNode::standing));
     }
 

@@ -32,11 +32,11 @@ import java.util.stream.Stream;
 ///
 /// @param at an open session at a member
 /// @param learn merges the roster of a session's node, or throws [NodeUnavailableException] if that is a stranger
-record RosterChanges(ClusterBinding allegiance, IntFunction<SessionCore> at, Consumer<SessionCore> learn) {
+record RosterChanges(ClusterBinding binding, IntFunction<SessionCore> at, Consumer<SessionCore> learn) {
     private static final System.Logger LOG = System.getLogger(RosterChanges.class.getName());
 
     private KnownMembers members() {
-        return allegiance.members();
+        return binding.members();
     }
 
     /// What a node states, or what one of 0.3.0 would.
@@ -75,14 +75,14 @@ record RosterChanges(ClusterBinding allegiance, IntFunction<SessionCore> at, Con
 
     /// A rival may found the cluster at any moment, and the request then needs its id.
     private void send(SessionCore core, LongFunction<Request> request) {
-        long cluster = allegiance.cluster();
+        long cluster = binding.cluster();
         try {
             core.call("list members", request.apply(cluster), Done.class);
         } catch (LeaseConflictException e) {
-            allegiance.learnFrom(core).objection().ifPresent(objection -> {
+            binding.learnFrom(core).objection().ifPresent(objection -> {
                 throw new IllegalStateException(objection + "; another command has just taken it", e);
             });
-            if (allegiance.cluster() == cluster) {
+            if (binding.cluster() == cluster) {
                 throw e;
             }
             send(core, request);
@@ -93,7 +93,7 @@ record RosterChanges(ClusterBinding allegiance, IntFunction<SessionCore> at, Con
     void publish(List<Listing> news) {
         NavigableMap<Integer, SessionCore> reached = tellAll(news);
         // A member that is silent may have an id, which the others have lost in a restart.
-        if (allegiance.cluster() == 0 && reached.keySet().containsAll(members().numbers())
+        if (binding.cluster() == 0 && reached.keySet().containsAll(members().numbers())
                 && reached.values().stream().allMatch(core -> core.offers(Feature.STANDING) && !core.offers(Feature.REPLICATION))) {
             found(reached.firstEntry().getValue());
             NavigableMap<Integer, SessionCore> _ = tellAll(List.of());

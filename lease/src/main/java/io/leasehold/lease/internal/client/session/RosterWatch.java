@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /// @param standing of the node itself
 /// @param roster of the node itself, or its provisional one
 /// @param learn gives the node another's roster
-public record RosterWatch(SessionlessQueries enquirer, Supplier<Standing> standing, Supplier<List<Listing>> roster,
+public record RosterWatch(SessionlessQueries queries, Supplier<Standing> standing, Supplier<List<Listing>> roster,
         Consumer<List<Listing>> learn) {
     /// How long a member may take, and the pause before the next.
     public static final Duration PERIOD = Duration.ofSeconds(1);
@@ -66,7 +66,7 @@ public record RosterWatch(SessionlessQueries enquirer, Supplier<Standing> standi
 
     /// Returns whether the member knew its cluster, and so looks after those that follow it.
     private boolean visit(Listing member, Standing own, List<Listing> members) {
-        return enquirer.ask(addressOf(member), node -> {
+        return queries.ask(addressOf(member), node -> {
             if (!node.offers(Feature.INTRODUCTIONS)) {
                 return Optional.empty();
             }
@@ -83,7 +83,7 @@ public record RosterWatch(SessionlessQueries enquirer, Supplier<Standing> standi
 
     private void introduce(EndpointAddress address, List<Listing> members) {
         SessionLife life =
-                new SessionLife(enquirer.device(), false, () -> address, enquirer.options(), enquirer.ids(), SessionLife.Kind.SINGLE);
+                new SessionLife(queries.device(), false, () -> address, queries.options(), queries.ids(), SessionLife.Kind.SINGLE);
         try {
             Introductions.tell(life.first(), members);
         } finally {
@@ -92,11 +92,11 @@ public record RosterWatch(SessionlessQueries enquirer, Supplier<Standing> standi
     }
 
     private EndpointAddress addressOf(Listing member) {
-        return EndpointAddress.parse(member.address(), enquirer.options().device().provider());
+        return EndpointAddress.parse(member.address(), queries.options().device().provider());
     }
 
     private Optional<List<Listing>> read(Listing member, Standing own) {
-        return enquirer.ask(addressOf(member), node -> Optional.of(node)
+        return queries.ask(addressOf(member), node -> Optional.of(node)
                 .filter(_ -> node.offers(Feature.STANDING)).map(_ -> node.standing())
                 .filter(other -> other.cluster() == own.cluster() && other.digest() != own.digest()).map(_ -> node.roster()));
     }

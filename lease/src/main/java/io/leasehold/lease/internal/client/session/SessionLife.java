@@ -106,34 +106,34 @@ public final class SessionLife {
             Supplier<UUID> ids) {
         List<ClusterMember> seed = List.of(new ClusterMember(0, node, 0, 0, false));
         KnownMembers members = new KnownMembers(new KnownMembers.Seeds(() -> seed, true, Duration.ZERO), options.device().provider());
-        ClusterBinding allegiance = new ClusterBinding(members, new SessionlessQueries(device, options, ids, SystemClock.NANOS));
-        SessionLife life = new SessionLife(device, ownsDevice, allegiance.guarding(() -> node), options, ids, Kind.KEPT);
+        ClusterBinding binding = new ClusterBinding(members, new SessionlessQueries(device, options, ids, SystemClock.NANOS));
+        SessionLife life = new SessionLife(device, ownsDevice, binding.guarding(() -> node), options, ids, Kind.KEPT);
         members.met(node, life.first().node());
         members.onDiscard(life::endIfAt);
         return life;
     }
 
     /// Empty if the session takes any node that it finds.
-    Optional<ClusterBinding> allegiance() {
-        return address instanceof ClusterBinding.Guarded guarded ? Optional.of(guarded.allegiance()) : Optional.empty();
+    Optional<ClusterBinding> binding() {
+        return address instanceof ClusterBinding.Guarded guarded ? Optional.of(guarded.binding()) : Optional.empty();
     }
 
     /// Whether the node is one of a cluster's members, or has been. It asks the node unless it knows that.
     ///
     /// @throws NodeUnavailableException if it has to ask, and the node is unreachable
     public boolean hasPeers() {
-        return allegiance().filter(allegiance -> {
-            if (!allegiance.members().hasPeersOf(first().node())) {
-                askForPeers(allegiance.members(), awaitOpen(0));
+        return binding().filter(binding -> {
+            if (!binding.members().hasPeersOf(first().node())) {
+                askForPeers(binding.members(), awaitOpen(0));
             }
-            return allegiance.members().hasPeersOf(first().node());
+            return binding.members().hasPeersOf(first().node());
         }).isPresent();
     }
 
     /// As [#hasPeers], but it asks each run of the node only once.
     public boolean hadPeers() {
         return askedEpoch != current().epoch() ? hasPeers()
-                : allegiance().filter(allegiance -> allegiance.members().hasPeersOf(first().node())).isPresent();
+                : binding().filter(binding -> binding.members().hasPeersOf(first().node())).isPresent();
     }
 
     private void askForPeers(KnownMembers members, SessionCore core) {

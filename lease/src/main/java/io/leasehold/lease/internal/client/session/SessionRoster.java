@@ -21,17 +21,17 @@ import java.util.stream.Stream;
 ///
 /// @param probe connects a session of its own to an address
 /// @param reconnect waits for a session with a node that is known to run
-record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding allegiance, Function<EndpointAddress, SessionLife> probe,
+record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding binding, Function<EndpointAddress, SessionLife> probe,
         IntConsumer reconnect, Introductions introductions) implements Roster {
     private static final System.Logger LOG = System.getLogger(SessionRoster.class.getName());
 
     private KnownMembers members() {
-        return allegiance.members();
+        return binding.members();
     }
 
     @Override
     public long cluster() {
-        return allegiance.cluster();
+        return binding.cluster();
     }
 
     @Override
@@ -70,12 +70,12 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
 
     @Override
     public Map<Integer, String> formerMembers() {
-        return allegiance.members().formerMembers();
+        return binding.members().formerMembers();
     }
 
     @Override
     public void correct(List<Listing> confirmed) {
-        allegiance.correct(confirmed);
+        binding.correct(confirmed);
     }
 
     @Override
@@ -150,7 +150,7 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
 
     /// Merges a node's roster. A node without an id may have joined another cluster since the session began, which then ends.
     ClusterBinding.Verdict learnFrom(SessionCore core) {
-        ClusterBinding.Verdict verdict = allegiance.learnFrom(core);
+        ClusterBinding.Verdict verdict = binding.learnFrom(core);
         verdict.objection().ifPresent(objection -> {
             core.end(SessionState.End.UNREACHABLE, objection, null);
             throw NodeUnavailableException.of(objection, null);
@@ -159,13 +159,13 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
     }
 
     private RosterChanges changes() {
-        return new RosterChanges(allegiance, this::at, this::learnFrom);
+        return new RosterChanges(binding, this::at, this::learnFrom);
     }
 
     @Override
     public void admitAll(boolean readmits, Consumer<String> notes) {
         refresh();
-        new Admissions(allegiance, changes(), probe, readmits, notes).admitAll(this::seemsWell, reconnect);
+        new Admissions(binding, changes(), probe, readmits, notes).admitAll(this::seemsWell, reconnect);
     }
 
     @Override
