@@ -15,6 +15,7 @@
 
   <!-- Versions stand here and not in the parent, and no BOM is imported: who builds only the examples fetches none of this. -->
   <properties>
+    <chronicle-map.version>2026.1</chronicle-map.version>
     <grpc.version>1.70.0</grpc.version>
     <hazelcast.version>5.5.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -60,6 +61,9 @@
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.13.1</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
+      <!-- The same within the tree of Chronicle Map. -->
+      <dependency><groupId>net.openhft</groupId><artifactId>chronicle-bytes</artifactId><version>2026.3</version></dependency>
+      <dependency><groupId>net.openhft</groupId><artifactId>chronicle-core</artifactId><version>2026.3</version></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -177,6 +181,15 @@
       <groupId>com.hazelcast</groupId>
       <artifactId>hazelcast</artifactId>
       <version>${hazelcast.version}</version>
+    </dependency>
+    <!-- Peer: Chronicle Map, without the part that would report its use over the network. -->
+    <dependency>
+      <groupId>net.openhft</groupId>
+      <artifactId>chronicle-map</artifactId>
+      <version>${chronicle-map.version}</version>
+      <exclusions>
+        <exclusion><groupId>net.openhft</groupId><artifactId>chronicle-analytics</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <!-- Peer: Infinispan, server and client. -->
     <dependency>

@@ -12,7 +12,7 @@
 
   <artifactId>leasehold-test-support</artifactId>
   <name>Leasehold test support</name>
-  <description>Child JVMs, a memcached and test tiers, for the tests of all modules</description>
+  <description>Child JVMs, a memcached, test tiers and the measuring loop, for the tests of all modules</description>
 
   <dependencies>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->

@@ -15,11 +15,15 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RemoteKey;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.WorkCompletion;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -29,12 +33,13 @@ import java.util.stream.IntStream;
 /// has of it: a bind and its invalidation, or a registration and its end. In short interleaved rounds, so that both have the same
 /// machine; client and nodes are in one process. A program to be run by hand, no test.
 ///
-/// `GrantSpeed soft|verbs [leases a round, a multiple of 64] [rounds]`
+/// `GrantSpeed soft|verbs [leases a round, a multiple of 64] [rounds] [--check]`
 final class GrantSpeed {
     private static final long MEMORY_BYTES = 32 << 20;
     private static final long[] LENGTHS = {64, 64 << 10, 1 << 20, 16 << 20};
     private static final int[] BATCHES = {1, 16, 64};
     private static final int BATCH_MAX = 64;
+    private static final int BATCH_GAIN_MIN = 20;
 
     /// A node, a session with it, and memory to lease.
     private record Candidate(MemoryNode node, Session session, RemoteAddress memory) implements AutoCloseable {
@@ -195,10 +200,11 @@ final class GrantSpeed {
     }
 
     /// Measures.
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws Exception {
         boolean verbs = arguments.length > 0 && arguments[0].equals("verbs");
         int leases = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 256;
         int rounds = arguments.length > 2 ? Integer.parseInt(arguments[2]) : 15;
+        boolean fallsShort = false;
         NodeOptions usual = NodeOptions.ofMemory(MEMORY_BYTES);
         NodeOptions options = verbs ? usual.withDevice(DeviceOptions.verbs()) : usual;
         try (Candidate windows = Candidate.of(options);
@@ -218,6 +224,7 @@ final class GrantSpeed {
                     double[] micros = measure(candidates, lengthBytes, batch, leases, rounds);
                     System.out.printf("%-8d %-8d %10.1f %10.1f %10.1f %10.1f %10.2f%n", lengthBytes, batch, micros[0], micros[1],
                             micros[2], micros[3], micros[1] / micros[2]);
+                    fallsShort |= batch == BATCH_MAX && micros[1] / micros[2] < BATCH_GAIN_MIN;
                 }
             }
             List<Measured> moves = List.of((bytes, count, batch) -> bare.moveMicros(MemoryWindowType.TYPE_2B, bytes, count, batch),
@@ -228,20 +235,18 @@ final class GrantSpeed {
                         micros[0], micros[1], micros[2]);
             }
         }
+        if (List.of(arguments).contains("--check") && fallsShort) {
+            System.out.println("a lease in a full batch is not " + BATCH_GAIN_MIN + " times as fast as a registration");
+            System.exit(1);
+        }
     }
 
     /// The medians of as many rounds, in each of which all have their turn.
-    private static double[] measure(List<Measured> candidates, long lengthBytes, int batch, int leases, int rounds) {
-        List<double[]> times = new ArrayList<>();
-        candidates.forEach(candidate -> {
-            candidate.micros(lengthBytes, leases, batch);
-            times.add(new double[rounds]);
-        });
-        for (int round = 0; round < rounds; round++) {
-            for (int i = 0; i < candidates.size(); i++) {
-                times.get(i)[round] = candidates.get(i).micros(lengthBytes, leases, batch);
-            }
-        }
-        return times.stream().mapToDouble(all -> Arrays.stream(all).sorted().toArray()[rounds / 2]).toArray();
+    private static double[] measure(List<Measured> candidates, long lengthBytes, int batch, int leases, int rounds) throws Exception {
+        Cell cell = Cell.of("grants", lengthBytes + " B", batch + " together");
+        List<Trial> trials = IntStream.range(0, candidates.size()).mapToObj(i -> new Trial("candidate " + i, cell,
+                (_, sink) -> sink.add(Metric.MICROS, candidates.get(i).micros(lengthBytes, leases, batch)))).toList();
+        Results results = Rounds.inTurns(trials, 1, Math.max(1, rounds), Duration.ZERO, new Results());
+        return trials.stream().mapToDouble(trial -> results.median(trial.subject(), cell, Metric.MICROS)).toArray();
     }
 }

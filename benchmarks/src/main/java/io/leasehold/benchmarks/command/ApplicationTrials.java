@@ -1,7 +1,5 @@
 package io.leasehold.benchmarks.command;
 
-import io.leasehold.benchmarks.report.Cell;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.worker.RunApplication;
 import io.leasehold.benchmarks.worker.RunApplication.Application;
@@ -9,6 +7,8 @@ import io.leasehold.benchmarks.worker.RunApplication.Path;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Protection;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Trial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

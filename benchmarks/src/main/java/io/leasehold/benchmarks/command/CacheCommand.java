@@ -3,13 +3,11 @@ package io.leasehold.benchmarks.command;
 import com.google.common.base.Stopwatch;
 import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Maps;
-import com.google.common.math.Quantiles;
 import com.google.errorprone.annotations.FormatMethod;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
 import io.leasehold.benchmarks.report.Bar;
 import io.leasehold.benchmarks.report.EverydayReport;
-import io.leasehold.benchmarks.report.Ratio;
 import io.leasehold.benchmarks.subject.CaffeineCache;
 import io.leasehold.benchmarks.subject.LeaseholdCache;
 import io.leasehold.benchmarks.subject.NodeServer;
@@ -26,6 +24,11 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,6 +55,7 @@ public final class CacheCommand implements Callable<Integer> {
     private static final Map<Link, Double> SPEED_TARGETS = ImmutableMap.of(Link.TCP, 1.2, Link.SHARED_MEMORY, 3.0);
     private static final int MEBIBYTES = 1024;
     private static final int WRITE_BATCH = 500;
+    private static final Cell EVICTING = Cell.of("cache", "default options", "evicting");
 
     enum Part { HITS, SPEED, BOUND }
 
@@ -76,7 +80,7 @@ public final class CacheCommand implements Callable<Integer> {
     private final List<Bar> targets = new ArrayList<>();
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws Exception {
         Optional<String> obstacle = entries < ENTRIES_MIN || entries > ENTRIES_MAX || turns < 1 || warmUpTurns < 0 || writeSeconds < 1
                 ? Optional.of("--entries takes " + ENTRIES_MIN + " to " + ENTRIES_MAX + ", and turns and seconds at least 1")
                 : Peer.REDIS_JEDIS.obstacle().filter(_ -> !parts.equals(List.of(Part.BOUND)));
@@ -132,46 +136,31 @@ public final class CacheCommand implements Callable<Integer> {
         }
     }
 
-    private record Subject(String name, Worker client, RunCache task, double target, List<RunCache.Result> results) {
-        List<Double> figures(Function<RunCache.Result, Double> figure) {
-            return results.stream().map(figure).toList();
-        }
-
-        double median(Function<RunCache.Result, Double> figure) {
-            return Quantiles.median().compute(figures(figure));
-        }
-    }
-
-    private Subject subject(Resources resources, String name, CacheStore.Opener server, double target) throws IOException {
+    private Trial trial(Resources resources, String name, CacheStore.Opener server) throws IOException {
         Worker client = resources.add(Worker.start("client", resources.add(Host.create()), MEBIBYTES, new Unconnected()));
-        return new Subject(name, client, new RunCache(server, KEYS_PER_ENTRY * entries, Duration.ofSeconds(1)), target, new ArrayList<>());
+        return new Trial(name, EVICTING, (nanos, sink) -> client
+                .perform(new RunCache(server, KEYS_PER_ENTRY * entries, Duration.ofNanos(nanos))).forEach(sink::add));
     }
 
-    private void compareSpeed(Resources resources) throws IOException {
-        List<Subject> subjects = new ArrayList<>(List.of(subject(resources, "Redis", redis(resources), 0)));
-        for (Map.Entry<Link, Double> link : SPEED_TARGETS.entrySet()) {
-            subjects.add(subject(resources, link.getKey() == Link.TCP ? "TCP" : "shared memory",
-                    new LeaseholdCache(node(resources), link.getKey(), AccessPath.AUTOMATIC, entries), link.getValue()));
+    private void compareSpeed(Resources resources) throws Exception {
+        List<Trial> trials = new ArrayList<>(List.of(trial(resources, EverydayReport.BASELINE, redis(resources))));
+        for (Link link : SPEED_TARGETS.keySet()) {
+            trials.add(trial(resources, EverydayReport.nameOf(link), new LeaseholdCache(node(resources), link, AccessPath.AUTOMATIC,
+                    entries)));
         }
-        for (int turn = -warmUpTurns; turn < turns; turn++) {
-            for (Subject subject : subjects) {
-                RunCache.Result result = subject.client.perform(subject.task);
-                if (turn >= 0) {
-                    subject.results.add(result);
-                }
-            }
-        }
+        Results results = Rounds.inTurns(trials, warmUpTurns, turns, Duration.ofSeconds(1), new Results());
+        ToDoubleFunction<String> ratio = subject -> results.advantage(subject, EverydayReport.BASELINE, EVICTING, Metric.RATE).orElseThrow()
+                .median();
         print("%-22s %10s %8s %10s %20s", RunCache.THREADS + " threads, 95 % reads", "ops/s", "x Redis", "hits in %", "evictions/write");
-        for (Subject subject : subjects) {
-            double ratio = Ratio.of(subject.figures(RunCache.Result::perSecond), subjects.getFirst().figures(RunCache.Result::perSecond))
-                    .median();
-            print("%-22s %,10.0f %8.2f %10.1f %20.2f", subject.name, subject.median(RunCache.Result::perSecond), ratio,
-                    100 * subject.median(RunCache.Result::hitRate), subject.median(RunCache.Result::evictionsPerWrite));
-            if (subject.target > 0) {
-                String wanted = subject.name + ": at least " + subject.target + " times Redis";
-                targets.add(EverydayReport.target(wanted, ratio, ratio >= subject.target));
-            }
+        for (String subject : results.subjects(EVICTING)) {
+            print("%-22s %,10.0f %8.2f %10.1f %20.2f", subject, results.median(subject, EVICTING, Metric.RATE),
+                    ratio.applyAsDouble(subject), 100 * results.median(subject, EVICTING, Metric.HIT_RATE),
+                    results.median(subject, EVICTING, Metric.EVICTIONS));
         }
+        SPEED_TARGETS.forEach((link, least) -> {
+            double speed = ratio.applyAsDouble(EverydayReport.nameOf(link));
+            targets.add(EverydayReport.target(EverydayReport.nameOf(link) + ": at least " + least + " times Redis", speed, speed >= least));
+        });
     }
 
     /// Writes values of many lengths, so that freed blocks seldom fit the next write.

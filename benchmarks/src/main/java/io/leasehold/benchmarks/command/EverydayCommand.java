@@ -1,39 +1,36 @@
 package io.leasehold.benchmarks.command;
 
-import com.google.common.base.CaseFormat;
+import io.leasehold.benchmarks.command.EverydaySubject.Conditions;
+import io.leasehold.benchmarks.command.EverydaySubject.Running;
+import io.leasehold.benchmarks.process.Build;
 import io.leasehold.benchmarks.process.BusyCores;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
-import io.leasehold.benchmarks.report.Bar;
 import io.leasehold.benchmarks.report.EverydayReport;
-import io.leasehold.benchmarks.subject.EverydayLeasehold;
-import io.leasehold.benchmarks.subject.EverydayRedis;
-import io.leasehold.benchmarks.subject.EverydayRival;
-import io.leasehold.benchmarks.subject.HazelcastServer;
-import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.subject.Peer;
-import io.leasehold.benchmarks.subject.RedisServer;
 import io.leasehold.benchmarks.subject.TlsFiles;
-import io.leasehold.benchmarks.worker.ConnectAndPut;
 import io.leasehold.benchmarks.worker.RunColdStart;
 import io.leasehold.benchmarks.worker.RunEveryday;
-import io.leasehold.benchmarks.worker.Unconnected;
-import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.EverydayRow;
-import io.leasehold.benchmarks.workload.EverydayStore;
-import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
-import io.leasehold.testsupport.Relay;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -44,23 +41,22 @@ import picocli.CommandLine.Option;
 @Command(name = "everyday", mixinStandardHelpOptions = true, showDefaultValues = true,
         description = "default options, blocking calls, many threads and no pinning, beside Redis through a Jedis pool")
 public final class EverydayCommand implements Callable<Integer> {
-    private static final String TCP = "TCP";
-    private static final double TCP_MEAN_MIN = 1.2;
-    private static final double SHARED_MEMORY_MEAN_MIN = 2.5;
-    private static final double CLUSTER_MEAN_MIN = 0.7;
     private static final int NODES_MAX = 16;
-    private static final int CLIENT_MEBIBYTES = 1024;
-    private static final int NODE_MEBIBYTES_MIN = 256;
-    private static final int ENTRY_OVERHEAD_BYTES = 128;
+    private static final int COLD_SECONDS = 3;
+    /// At 1,000 operations a second, a usual turn would have too few for a percentile.
+    private static final int TURNS_PER_PACED_TURN = 3;
 
     @Option(names = "--rows", split = ",", paramLabel = "ROW", description = "the workloads; LOAD always runs")
     private List<EverydayRow> rows = List.of(EverydayRow.values());
 
-    @Option(names = "--links", split = ",", paramLabel = "LINK", description = "Leasehold's links")
+    @Option(names = "--links", split = ",", paramLabel = "LINK", description = "Leasehold's links; LOCAL is a node in the client's JVM")
     private List<Link> links = List.of(Link.SHARED_MEMORY, Link.TCP);
 
-    @Option(names = "--rivals", description = "also measure Redis through Lettuce and Redisson, and one member of Hazelcast")
+    @Option(names = "--rivals", description = "also measure Redis through Lettuce and Redisson, Hazelcast and Chronicle Map")
     private boolean hasRivals;
+
+    @Option(names = "--beside", paramLabel = "FOLDER", description = "also measure the build whose archive is unpacked there")
+    private @Nullable Path otherArchive;
 
     @Option(names = "--nodes", paramLabel = "N", description = "several form an unreplicated cluster, and leave shared memory out")
     private int nodes = 1;
@@ -91,199 +87,136 @@ public final class EverydayCommand implements Callable<Integer> {
     @Option(names = "--cold-seconds", paramLabel = "N", description = "how long new JVMs run first, shown second by second; 0 skips it")
     private int coldSeconds = 8;
 
+    @Option(names = "--starts", paramLabel = "N", description = "how often new JVMs start for the rows CONNECT and COLD_MIXED")
+    private int starts = 1;
+
+    @Option(names = "--rest-seconds", paramLabel = "N", description = "how long a client idles for the row AFTER_REST")
+    private int restSeconds = 6;
+
     @Option(names = "--plot", paramLabel = "FILE", description = "write the ratios to this PNG file")
     private @Nullable Path plot;
 
     @Option(names = "--check", description = "compare with the targets: exit status 1 if one falls short")
     private boolean checks;
 
-    /// @param link `null` for another system
-    private record Subject(@Nullable Link link, boolean hasTls, EverydayStore.Opener server, List<Long> serverPids, Worker client,
-            long connectNanos) {
-        String name() {
-            if (server instanceof EverydayRival rival) {
-                return CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, rival.kind().name());
-            }
-            return (link == null ? EverydayReport.BASELINE : link == Link.TCP ? TCP : "shared memory")
-                    + (serverPids.size() > 1 ? ", " + serverPids.size() + " nodes" : "")
-                    + (hasTls ? EverydayReport.WITH_TLS : "");
-        }
-    }
-
     @Override
-    public Integer call() throws IOException {
-        if (IntStream.of(keys, firstPuts, turns, turnMillis).anyMatch(number -> number < 1) || valueBytes < Integer.BYTES
-                || roundTripMicros < 0 || warmUpTurns < 0 || coldSeconds < 0 || links.contains(Link.LOCAL)) {
-            System.err.println("leasehold bench: counts must be at least 1, a value 4 bytes, and links SHARED_MEMORY or TCP");
-            return CommandLine.ExitCode.USAGE;
-        }
-        if (nodes < 1 || nodes > NODES_MAX || (nodes > 1 && (comparesTls || roundTripMicros > 0 || !links.contains(Link.TCP)))) {
-            System.err.println("leasehold bench: --nodes takes 1 to " + NODES_MAX + "; a cluster runs over TCP, without TLS or a relay");
-            return CommandLine.ExitCode.USAGE;
-        }
-        if (hasRivals && (comparesTls || roundTripMicros > 0)) {
-            System.err.println("leasehold bench: --rivals runs without TLS or a relay");
+    public Integer call() throws Exception {
+        String misuse = misuse();
+        if (misuse != null) {
+            System.err.println("leasehold bench: " + misuse);
             return CommandLine.ExitCode.USAGE;
         }
         System.out.printf(Locale.ROOT, "leasehold bench everyday%n%s; provider soft; %,d keys, values of %,d B, added round trip %d µs%n",
                 RunOptions.describeMachine(), keys, valueBytes, roundTripMicros);
-        if (coldSeconds > 0) {
-            showColdStart();
-        }
-        EverydayReport report = new EverydayReport();
-        List<Bar> targets = new ArrayList<>();
+        Results results = new Results();
+        EverydayReport report = new EverydayReport(results);
+        List<EverydayRow> chosen = Stream.of(EverydayRow.values()).filter(row -> rows.contains(row) || row == EverydayRow.LOAD
+                || row == EverydayRow.CONNECT).filter(row -> row != EverydayRow.COLD_MIXED || coldSeconds > 0).toList();
+        List<EverydaySubject> subjects;
         try (Resources resources = new Resources()) {
-            List<Subject> subjects = start(resources, null);
-            if (comparesTls) {
-                subjects.addAll(start(resources, TlsFiles.issue(resources.add(Host.create()).directory())));
+            subjects = subjects(resources);
+            if (coldSeconds > 0) {
+                measureStarts(subjects, results);
             }
-            if (hasRivals) {
-                subjects.addAll(1, startRivals(resources));
+            List<Running> running = new ArrayList<>();
+            for (EverydaySubject subject : subjects) {
+                running.add(start(subject, resources, results));
+                System.out.printf(Locale.ROOT, "connect and first put, %s: %,.0f ms%n", subject.name(),
+                        1e3 / results.median(subject.name(), cellOf(EverydayRow.CONNECT), Metric.RATE));
             }
-            List<Bar> connecting = connectTargets(subjects);
-            targets.addAll(comparesTls || nodes > 1 ? List.of() : connecting);
             System.out.println(EverydayReport.header());
-            for (EverydayRow row : EverydayRow.values()) {
-                if (rows.contains(row) || row == EverydayRow.LOAD) {
-                    measure(row, subjects, report);
-                    report.lines(row.label()).forEach(System.out::println);
-                    if (comparesTls) {
-                        targets.add(printed(report.tlsTarget(row.label(), TCP)));
-                    } else if (nodes > 1) {
-                        targets.add(report.speedTarget(row.label(), subjects.getLast().name(), row.clusterTarget()));
-                    } else {
-                        subjects.forEach(subject -> targets.addAll(subject.link == null ? List.of()
-                                : report.targets(row.label(), subject.name(), row.target(subject.link))));
-                    }
+            for (EverydayRow row : chosen) {
+                if (!row.startsProcesses()) {
+                    measure(row, running, results);
                 }
-            }
-            if (comparesTls) {
-                targets.add(printed(report.overallTlsTarget(TCP)));
-            } else {
-                subjects.stream().filter(subject -> !subject.name().equals(EverydayReport.BASELINE))
-                        .forEach(subject -> targets.addAll(mean(report, subject)));
-            }
-            if (plot != null && subjects.getFirst().link == null) {
-                report.plot(plot);
+                EverydayTargets.linesOf(row).forEach(line -> report.describe(line).forEach(System.out::println));
             }
         }
-        return RunOptions.judge(targets, checks, System.out);
-    }
-
-    /// These processes serve nothing else, so the first row still finds new ones.
-    private void showColdStart() throws IOException {
-        System.out.println("operations in each second of a new server and a new client; " + EverydayRow.THREADS.threads() + " threads");
-        try (Resources resources = new Resources()) {
-            for (Subject subject : start(resources, null)) {
-                System.out.println(EverydayReport.secondsLine(subject.name(),
-                        subject.client.perform(new RunColdStart(subject.server, keys, valueBytes, coldSeconds))));
-            }
+        EverydayTargets targets = new EverydayTargets(report, chosen, nodes, System.out);
+        if (plot != null && subjects.getFirst().name().equals(EverydayReport.BASELINE)) {
+            report.plot(plot, chosen.stream().flatMap(row -> EverydayTargets.linesOf(row).stream()).toList(),
+                    subjects.stream().filter(subject -> subject.link() != null).map(EverydaySubject::name).toList());
         }
+        return RunOptions.judge(comparesTls ? targets.ofTls() : targets.of(subjects), checks, System.out);
     }
 
-    private List<Bar> mean(EverydayReport report, Subject subject) {
-        Bar target = report.meanTarget(subject.name(),
-                nodes > 1 ? CLUSTER_MEAN_MIN : subject.link == Link.TCP ? TCP_MEAN_MIN : SHARED_MEMORY_MEAN_MIN);
-        System.out.println("geometric mean of the rows, " + subject.name() + ": " + target.figure() + " times Redis");
-        return subject.link == null ? List.of() : List.of(target);
+    private @Nullable String misuse() {
+        if (IntStream.of(keys, firstPuts, turns, turnMillis, starts).anyMatch(number -> number < 1) || valueBytes < Integer.BYTES
+                || IntStream.of(roundTripMicros, warmUpTurns, coldSeconds, restSeconds).anyMatch(number -> number < 0)) {
+            return "counts must be at least 1, a value 4 bytes, and no time negative";
+        }
+        if (nodes < 1 || nodes > NODES_MAX || (nodes > 1 && (comparesTls || roundTripMicros > 0 || !links.contains(Link.TCP)))) {
+            return "--nodes takes 1 to " + NODES_MAX + "; a cluster runs over TCP, without TLS or a relay";
+        }
+        if (hasRivals && (comparesTls || roundTripMicros > 0)) {
+            return "--rivals runs without TLS or a relay";
+        }
+        if (otherArchive != null && (!new Build(otherArchive).isComplete() || new Build(otherArchive.toAbsolutePath()).equals(Build.OWN))) {
+            return "--beside takes the folder of another unpacked archive, which has bin/leasehold";
+        }
+        return null;
     }
 
-    private static Bar printed(Bar tlsTarget) {
-        System.out.println(tlsTarget.wanted() + "? It keeps " + tlsTarget.figure());
-        return tlsTarget;
-    }
-
-    private List<Subject> start(Resources resources, @Nullable TlsFiles tls) throws IOException {
-        List<Subject> subjects = new ArrayList<>();
+    private List<EverydaySubject> subjects(Resources resources) throws IOException {
+        Conditions conditions = new Conditions((long) keys + firstPuts, valueBytes, nodes, Duration.ofNanos(1000L * roundTripMicros));
         Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
         obstacle.ifPresent(System.out::println);
-        if (obstacle.isEmpty()) {
-            Host host = resources.add(Host.create());
-            RedisServer redis = resources.add(tls == null ? RedisServer.start(host) : RedisServer.startWithTls(host, tls));
-            EverydayRedis opener = new EverydayRedis(reach(resources, redis.address()), tls);
-            subjects.add(connect(resources, host, null, tls != null, opener, List.of(redis.pid())));
-        }
-        // Twice the data, since replaced values wait for leases to end.
-        long mebibytes = NODE_MEBIBYTES_MIN + ((2L * (keys + firstPuts) * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
-        if (nodes > 1) {
-            subjects.add(startCluster(resources, mebibytes));
-            return subjects;
-        }
-        for (Link link : roundTripMicros > 0 || comparesTls ? List.of(Link.TCP) : links) {
-            Host host = resources.add(Host.create());
-            NodeServer node = resources.add(tls == null ? NodeServer.start(host, mebibytes)
-                    : NodeServer.startWithTls(host, mebibytes, tls));
-            EverydayLeasehold opener = new EverydayLeasehold(reach(resources, node.address()), link, tls);
-            subjects.add(connect(resources, host, link, tls != null, opener, List.of(node.pid())));
+        List<EverydaySubject> subjects = new ArrayList<>();
+        for (int variant = 0; variant < (comparesTls ? 2 : 1); variant++) {
+            TlsFiles tls = variant == 0 ? null : TlsFiles.issue(resources.add(Host.create()).directory());
+            if (obstacle.isEmpty()) {
+                subjects.add(EverydaySubject.jedis(conditions, tls));
+            }
+            if (hasRivals) {
+                subjects.addAll(EverydaySubject.rivals(conditions));
+            }
+            for (Link link : roundTripMicros > 0 || comparesTls || nodes > 1 ? Set.of(Link.TCP) : new LinkedHashSet<>(links)) {
+                subjects.add(EverydaySubject.leasehold(Build.OWN, link, conditions, tls));
+                if (otherArchive != null) {
+                    subjects.add(EverydaySubject.leasehold(new Build(otherArchive.toAbsolutePath()), link, conditions, tls));
+                }
+            }
         }
         return subjects;
     }
 
-    private static List<Subject> startRivals(Resources resources) throws IOException {
-        List<Subject> rivals = new ArrayList<>();
-        for (EverydayRival.Kind kind : EverydayRival.Kind.values()) {
-            Host host = resources.add(Host.create());
-            if (kind == EverydayRival.Kind.HAZELCAST) {
-                HazelcastServer member = resources.add(HazelcastServer.start(host));
-                rivals.add(connect(resources, host, null, false, new EverydayRival(kind, member.address()), List.of(member.pid())));
-            } else {
-                RedisServer redis = resources.add(RedisServer.start(host));
-                rivals.add(connect(resources, host, null, false, new EverydayRival(kind, redis.address()), List.of(redis.pid())));
+    private static Cell cellOf(EverydayRow row) {
+        return EverydayReport.cellOf(row.label);
+    }
+
+    private Running start(EverydaySubject subject, Resources resources, Results results) throws IOException {
+        Running running = subject.start(resources, keys, valueBytes);
+        results.add(subject.name(), cellOf(EverydayRow.CONNECT), Metric.RATE, 1e9 / running.connectNanos());
+        return running;
+    }
+
+    /// These processes serve nothing else, so the other rows still find new ones.
+    private void measureStarts(List<EverydaySubject> subjects, Results results) throws Exception {
+        System.out.println("operations in each second of a new server and a new client; " + EverydayRow.COLD_MIXED.threads + " threads");
+        Rounds.inTurns(subjects.stream().map(subject -> new Trial(subject.name(), cellOf(EverydayRow.COLD_MIXED), (_, sink) -> {
+            try (Resources resources = new Resources()) {
+                Running running = start(subject, resources, results);
+                long[] counts = running.client().perform(new RunColdStart(running.data(), coldSeconds));
+                System.out.println(EverydayReport.secondsLine(subject.name(), counts));
+                sink.add(Metric.RATE, LongStream.of(counts).limit(COLD_SECONDS).average().orElseThrow());
             }
-        }
-        return rivals;
+        })).toList(), 0, starts, Duration.ofSeconds(coldSeconds), results);
     }
 
-    private Subject startCluster(Resources resources, long mebibytes) throws IOException {
-        List<NodeServer> servers = new ArrayList<>();
-        for (int number = 0; number < nodes; number++) {
-            servers.add(resources.add(NodeServer.startInCluster(resources.add(Host.create()), mebibytes, number)));
-        }
-        String addresses = servers.stream().map(NodeServer::address).collect(Collectors.joining(","));
-        return connect(resources, resources.add(Host.create()), Link.TCP, false, new EverydayLeasehold(addresses, Link.TCP, null),
-                servers.stream().map(NodeServer::pid).toList());
-    }
-
-    private String reach(Resources resources, String address) throws IOException {
-        return roundTripMicros == 0 ? address
-                : resources.add(new Relay(EndpointAddress.parse(address).port(), Duration.ofNanos(roundTripMicros * 500L))).address();
-    }
-
-    private static Subject connect(Resources resources, Host host, @Nullable Link link, boolean hasTls, EverydayStore.Opener server,
-            List<Long> pids) throws IOException {
-        // A server has run for a while when an application connects, so its first client does not count.
-        try (Worker first = Worker.start("first-client", host, CLIENT_MEBIBYTES, new Unconnected())) {
-            first.perform(new ConnectAndPut(server));
-        }
-        Worker client = resources.add(Worker.start("client", host, CLIENT_MEBIBYTES, new Unconnected()));
-        return new Subject(link, hasTls, server, pids, client, client.perform(new ConnectAndPut(server)));
-    }
-
-    private static List<Bar> connectTargets(List<Subject> subjects) {
-        List<Bar> targets = new ArrayList<>();
-        Subject first = subjects.getFirst();
-        for (Subject subject : subjects) {
-            System.out.printf(Locale.ROOT, "connect and first put, %s: %,.0f ms%n", subject.name(), subject.connectNanos / 1e6);
-            double ratio = first.link == null ? (double) subject.connectNanos / first.connectNanos : Double.NaN;
-            if (subject.link != null) {
-                String wanted = "connect and first put, " + subject.name() + ": no slower than Jedis";
-                targets.add(EverydayReport.target(wanted, ratio, ratio <= 1));
-            }
-        }
-        return targets;
-    }
-
-    private void measure(EverydayRow row, List<Subject> subjects, EverydayReport report) throws IOException {
+    private void measure(EverydayRow row, List<Running> subjects, Results results) throws Exception {
+        Duration turn = switch (row) {
+            case COLD_GET -> Duration.ofSeconds(Math.clamp(coldSeconds, 1, COLD_SECONDS));
+            case PACED -> Duration.ofMillis(turnMillis).multipliedBy(TURNS_PER_PACED_TURN);
+            case AFTER_REST -> Duration.ofSeconds(restSeconds);
+            default -> Duration.ofMillis(turnMillis);
+        };
+        List<Trial> trials = subjects.stream().filter(running -> row.needsOnlyMap() || !running.subject().hasOnlyMap())
+                .map(running -> new Trial(running.subject().name(), cellOf(row), (_, sink) -> running.client()
+                        .perform(new RunEveryday(running.data(), running.serverPids(), row, firstPuts, turn)).forEach(sink::add))).toList();
+        // Earlier rows have compiled the operations of the light loads.
+        int uncounted = row == EverydayRow.PACED || row == EverydayRow.AFTER_REST ? Math.min(1, warmUpTurns) : warmUpTurns;
         try (BusyCores _ = row == EverydayRow.BUSY ? BusyCores.start() : null) {
-            for (int turn = row.runsOnce() ? turns : 1 - warmUpTurns; turn <= turns; turn++) {
-                for (Subject subject : subjects) {
-                    EverydayReport.Turn result = subject.client.perform(new RunEveryday(subject.server, subject.serverPids, row,
-                            row == EverydayRow.FIRST_PUTS ? firstPuts : keys, valueBytes, Duration.ofMillis(turnMillis)));
-                    if (turn > 0) {
-                        report.add(row.label(), subject.name(), result);
-                    }
-                }
-            }
+            Rounds.inTurns(trials, row.runsOnce() ? 0 : uncounted, row.runsOnce() ? 1 : turns, turn, results);
         }
     }
 }

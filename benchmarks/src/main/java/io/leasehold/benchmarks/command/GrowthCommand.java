@@ -4,7 +4,6 @@ import com.google.common.collect.ContiguousSet;
 import com.google.common.collect.Lists;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import com.google.common.math.Quantiles;
 import io.leasehold.benchmarks.process.Resources;
 import io.leasehold.benchmarks.report.Bar;
 import io.leasehold.lease.DurableNode;
@@ -14,13 +13,18 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -30,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -80,7 +84,7 @@ public final class GrowthCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws Exception {
         List<Growing> chosen = Growing.ALL.stream().filter(kind -> kinds.isEmpty() || kinds.contains(kind.name())).toList();
         if (items < 1 || turns < 1 || turnMillis < 1 || chosen.isEmpty()) {
             System.err.println("leasehold bench: counts must be at least 1, and kinds among "
@@ -99,7 +103,7 @@ public final class GrowthCommand implements Callable<Integer> {
                 Filled large = fill(kind, TIMES * count, resources);
                 past.addAll(List.of(small, large));
                 double memory = (double) large.bytes / small.bytes;
-                double time = timeRatio(small, large);
+                double time = timeRatio(kind, small, large);
                 String figure = String.format(Locale.ROOT, "%,d to %,d: memory %.1f times (%,d B each), time %.2f times", count,
                         large.items, memory, large.bytes / large.items, time);
                 System.out.println(kind.name() + ", " + figure);
@@ -146,23 +150,27 @@ public final class GrowthCommand implements Callable<Integer> {
         }
     }
 
-    private double timeRatio(Filled small, Filled large) {
-        double[] ratios = IntStream.range(0, WARM_TURNS + turns).mapToDouble(turn -> rate(small, turn) / rate(large, turn)).toArray();
-        return Quantiles.median().compute(Arrays.copyOfRange(ratios, WARM_TURNS, ratios.length));
+    private double timeRatio(Growing kind, Filled small, Filled large) throws Exception {
+        Cell cell = Cell.of("growth", "TCP", kind.name());
+        return Rounds.inTurns(List.of(trial("small", cell, small), trial("large", cell, large)), WARM_TURNS, turns,
+                Duration.ofMillis(turnMillis), new Results()).advantage("small", "large", cell, Metric.RATE).orElseThrow().median();
     }
 
-    private double rate(Filled filled, int turn) {
-        long startNanos = System.nanoTime();
-        long done = inParallel(THREADS, thread -> {
-            SplittableRandom random = new SplittableRandom((long) turn * THREADS + thread);
-            long count = 0;
-            do {
-                filled.subject.use().accept(random.nextInt(filled.items));
-                count++;
-            } while (System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(turnMillis));
-            return count;
+    private static Trial trial(String name, Cell cell, Filled filled) {
+        AtomicLong seeds = new AtomicLong();
+        return new Trial(name, cell, (nanos, sink) -> {
+            long startNanos = System.nanoTime();
+            long done = inParallel(THREADS, _ -> {
+                SplittableRandom random = new SplittableRandom(seeds.getAndIncrement());
+                long count = 0;
+                do {
+                    filled.subject.use().accept(random.nextInt(filled.items));
+                    count++;
+                } while (System.nanoTime() - startNanos < nanos);
+                return count;
+            });
+            sink.add(Metric.RATE, 1e9 * done / (System.nanoTime() - startNanos));
         });
-        return (double) done / (System.nanoTime() - startNanos);
     }
 
     private static long inParallel(int threads, IntToLongFunction work) {

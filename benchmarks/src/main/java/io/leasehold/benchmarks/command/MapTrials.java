@@ -1,13 +1,13 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Measured;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.worker.Crowd;
 import io.leasehold.benchmarks.worker.RunMap;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Distribution;
 import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.Workload;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

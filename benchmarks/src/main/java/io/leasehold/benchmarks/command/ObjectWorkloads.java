@@ -1,13 +1,7 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.report.Cell;
-import io.leasehold.benchmarks.report.Metric;
-import io.leasehold.benchmarks.report.Progress;
 import io.leasehold.benchmarks.report.Report;
-import io.leasehold.benchmarks.report.Results;
-import io.leasehold.benchmarks.report.Rounds;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.subject.LeaseholdObjects;
 import io.leasehold.benchmarks.subject.RedisObjects;
 import io.leasehold.benchmarks.worker.RunObjects;
@@ -17,6 +11,12 @@ import io.leasehold.benchmarks.workload.Distribution;
 import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.ObjectWorkload;
 import io.leasehold.benchmarks.workload.Workload;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Progress;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,10 +1,6 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.report.Cell;
-import io.leasehold.benchmarks.report.Metric;
-import io.leasehold.benchmarks.report.Results;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.subject.LeaseholdConnector;
 import io.leasehold.benchmarks.subject.NodeMemory;
 import io.leasehold.benchmarks.subject.NodeServer;
@@ -14,6 +10,10 @@ import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Protection;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

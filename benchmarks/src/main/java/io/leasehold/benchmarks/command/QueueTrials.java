@@ -1,12 +1,12 @@
 package io.leasehold.benchmarks.command;
 
-import io.leasehold.benchmarks.report.Cell;
-import io.leasehold.benchmarks.report.Metric;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.worker.Consume;
 import io.leasehold.benchmarks.worker.Crowd;
 import io.leasehold.benchmarks.worker.Produce;
 import io.leasehold.benchmarks.worker.Worker;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Trial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -1,15 +1,15 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.report.Cell;
 import io.leasehold.benchmarks.report.Measured;
-import io.leasehold.benchmarks.report.Metric;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.worker.RunRecovery;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Protection;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Trial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

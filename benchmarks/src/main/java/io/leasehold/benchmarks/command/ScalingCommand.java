@@ -1,12 +1,7 @@
 package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.report.Cell;
 import io.leasehold.benchmarks.report.Measured;
-import io.leasehold.benchmarks.report.Metric;
-import io.leasehold.benchmarks.report.Ratio;
-import io.leasehold.benchmarks.report.Results;
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.subject.NodeMemory;
 import io.leasehold.benchmarks.subject.NodeServer;
 import io.leasehold.benchmarks.worker.ReadMap;
@@ -20,6 +15,11 @@ import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Protection;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Ratio;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Trial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.leasehold.benchmarks.command;
 
-import io.leasehold.benchmarks.report.Trial;
 import io.leasehold.benchmarks.subject.LeaseholdConnector;
 import io.leasehold.benchmarks.subject.NodeMemory;
 import io.leasehold.benchmarks.subject.NodeServer;
@@ -8,6 +7,7 @@ import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Protection;
+import io.leasehold.testsupport.rounds.Trial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

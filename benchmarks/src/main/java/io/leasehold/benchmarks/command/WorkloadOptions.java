@@ -1,10 +1,10 @@
 package io.leasehold.benchmarks.command;
 
-import io.leasehold.benchmarks.report.Cell;
 import io.leasehold.benchmarks.subject.NodeMemory;
 import io.leasehold.benchmarks.workload.Distribution;
 import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.Workload;
+import io.leasehold.testsupport.rounds.Cell;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;

@@ -1,5 +1,7 @@
 package io.leasehold.benchmarks.report;
 
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Ratio;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,7 @@
 package io.leasehold.benchmarks.report;
 
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.Serializable;
 import java.util.List;
 import org.HdrHistogram.Histogram;

@@ -1,5 +1,9 @@
 package io.leasehold.benchmarks.report;
 
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Spread;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintStream;

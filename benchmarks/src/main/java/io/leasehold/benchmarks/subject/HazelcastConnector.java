@@ -2,7 +2,6 @@ package io.leasehold.benchmarks.subject;
 
 import com.hazelcast.client.HazelcastClient;
 import com.hazelcast.client.config.ClientConfig;
-import com.hazelcast.collection.IQueue;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.Pipelining;
 import com.hazelcast.map.IMap;
@@ -11,10 +10,10 @@ import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.Requests;
-import java.time.Duration;
-import java.util.ArrayList;
+import io.leasehold.benchmarks.workload.TableStore;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Hazelcast as client and server: one client for all threads, [Pipelining] for many operations, no near cache.
@@ -22,7 +21,7 @@ record HazelcastConnector(String address) implements Connector {
     @Override
     public Client connect() {
         ClientConfig config = new ClientConfig();
-        config.getNetworkConfig().addAddress(address);
+        config.getNetworkConfig().addAddress(address).getAutoDetectionConfig().setEnabled(false);
         config.setProperty("hazelcast.phone.home.enabled", "false");
         return new HazelcastSession(HazelcastClient.newHazelcastClient(config));
     }
@@ -35,7 +34,21 @@ record HazelcastConnector(String address) implements Connector {
 
         @Override
         public QueueStore queue(String name) {
-            return new HazelcastQueue(client.getQueue(name));
+            return new JdkQueueStore(client.getQueue(name));
+        }
+
+        @Override
+        public TableStore table(String name) {
+            IMap<byte[], byte[]> map = client.getMap(name);
+            return new JdkTableStore(map, map::getAll, map::getAsync, () -> map.entrySet().iterator());
+        }
+
+        @Override
+        public long increment() {
+            return client.<String, Long>getMap("counters").<Long>executeOnKey("counter", entry -> {
+                entry.setValue(Objects.requireNonNullElse(entry.getValue(), 0L) + 1);
+                return entry.getValue();
+            });
         }
 
         @Override
@@ -53,6 +66,16 @@ record HazelcastConnector(String address) implements Connector {
         @Override
         public void set(byte[] key, byte[] value) {
             map.set(key, value);
+        }
+
+        @Override
+        public void put(byte[] key, byte[] value) {
+            map.put(key, value);
+        }
+
+        @Override
+        public void putAll(Map<byte[], byte[]> entries) {
+            map.putAll(entries);
         }
 
         @Override
@@ -88,29 +111,6 @@ record HazelcastConnector(String address) implements Connector {
                 removed.add(map.removeAsync(key));
             }
             removed.results();
-        }
-    }
-
-    private record HazelcastQueue(IQueue<byte[]> queue) implements QueueStore {
-        @Override
-        public void put(byte[] element) throws InterruptedException {
-            queue.put(element);
-        }
-
-        @Override
-        public byte @Nullable [] take(Duration patience) throws InterruptedException {
-            return queue.poll(patience.toNanos(), TimeUnit.NANOSECONDS);
-        }
-
-        @Override
-        public void putAll(List<byte[]> elements) {
-            queue.addAll(elements);
-        }
-
-        @Override
-        public int takeAll(int most, Duration patience) throws InterruptedException {
-            List<byte[]> taken = new ArrayList<>();
-            return queue.drainTo(taken, most) > 0 ? taken.size() : take(patience) == null ? 0 : 1;
         }
     }
 }

@@ -54,7 +54,7 @@ public final class HazelcastServer implements Server {
         return server.pid();
     }
 
-    Connector connector() {
+    public Connector connector() {
         return new HazelcastConnector(server.address());
     }
 

@@ -1,122 +1,218 @@
 package io.leasehold.benchmarks.subject;
 
+import com.google.common.collect.Lists;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.Records;
 import io.leasehold.benchmarks.workload.Requests;
+import io.leasehold.benchmarks.workload.TableStore;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisPool;
+import redis.clients.jedis.JedisPoolConfig;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Protocol;
-import redis.clients.jedis.Response;
+import redis.clients.jedis.params.ScanParams;
+import redis.clients.jedis.resps.ScanResult;
 import redis.clients.jedis.util.KeyValue;
 
-/// Redis through Jedis: a connection of its own for each thread, which is what a pool hands out; pipelines for many operations.
+/// Redis through Jedis, with pipelines for many operations.
 ///
 /// @param awaitedReplicas how many replicas must acknowledge a map's `set` before it returns
-record JedisConnector(String host, int port, int awaitedReplicas) implements Connector {
+/// @param isPooled whether threads borrow from a pool of 64 connections, as in an application, or each has its own, which is faster
+record JedisConnector(String host, int port, int awaitedReplicas, boolean isPooled, @Nullable TlsFiles tls) implements Connector {
     private static final double NANOS = 1e9;
     /// A sync on a busy disk can take longer than the default timeout.
     private static final int REPLICATED_TIMEOUT_MILLIS = 60_000;
+    private static final int POOL = 64;
+    private static final int SCAN_PAGE = 1000;
 
-    JedisConnector(String host, int port) {
-        this(host, port, 0);
+    JedisConnector(String host, int port, int awaitedReplicas) {
+        this(host, port, awaitedReplicas, false, null);
     }
 
     @Override
-    public Client connect() {
-        int timeoutMillis = awaitedReplicas == 0 ? Protocol.DEFAULT_TIMEOUT : REPLICATED_TIMEOUT_MILLIS;
-        return new JedisClient(new PerThread<>(() -> new Jedis(host, port, timeoutMillis)), awaitedReplicas);
+    public JedisClient connect() {
+        DefaultJedisClientConfig.Builder config = DefaultJedisClientConfig.builder()
+                .timeoutMillis(awaitedReplicas == 0 ? Protocol.DEFAULT_TIMEOUT : REPLICATED_TIMEOUT_MILLIS);
+        if (tls != null) {
+            config.ssl(true).sslSocketFactory(tls.read().context().getSocketFactory());
+        }
+        JedisPoolConfig size = new JedisPoolConfig();
+        size.setMaxTotal(POOL);
+        size.setMaxIdle(POOL);
+        HostAndPort server = new HostAndPort(host, port);
+        return new JedisClient(isPooled ? new JedisPool(size, server, config.build()) : null,
+                new PerThread<>(() -> new Jedis(server, config.build())), awaitedReplicas, new LongAdder());
     }
 
-    private record JedisClient(PerThread<Jedis> connections, int awaitedReplicas) implements Client {
+    record JedisClient(@Nullable JedisPool pool, PerThread<Jedis> own, int awaitedReplicas, LongAdder exchanges) implements Client {
+        <T extends @Nullable Object> T exchange(Function<Jedis, T> request) {
+            exchanges.increment();
+            if (pool == null) {
+                return request.apply(own.get());
+            }
+            try (Jedis borrowed = pool.getResource()) {
+                return request.apply(borrowed);
+            }
+        }
+
+        /// Sends commands together, and returns their responses.
+        List<Object> pipelined(Consumer<Pipeline> commands) {
+            List<Object> responses = exchange(jedis -> {
+                try (Pipeline pipeline = jedis.pipelined()) {
+                    commands.accept(pipeline);
+                    return pipeline.syncAndReturnAll();
+                }
+            });
+            for (Object response : responses) {
+                if (response instanceof Exception refusal) {
+                    throw new IllegalStateException("Redis has refused a command", refusal);
+                }
+            }
+            return responses;
+        }
+
         @Override
         public MapStore map(String name, long entries) {
-            return new JedisMap(connections, name.getBytes(StandardCharsets.UTF_8), awaitedReplicas);
+            return new JedisMap(this, name.getBytes(StandardCharsets.UTF_8));
         }
 
         @Override
         public QueueStore queue(String name) {
-            return new JedisQueue(connections, name.getBytes(StandardCharsets.UTF_8));
+            return new JedisQueue(this, name.getBytes(StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public TableStore table(String name) {
+            return new JedisHash(this, name.getBytes(StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public long increment() {
+            return exchange(jedis -> jedis.incr("counter"));
+        }
+
+        @Override
+        public long roundTrips() {
+            return exchanges.sum();
         }
 
         @Override
         public void close() {
-            connections.all().forEach(Jedis::close);
+            own.all().forEach(Jedis::close);
+            Optional.ofNullable(pool).ifPresent(JedisPool::close);
         }
     }
 
     /// Strings under the keys themselves, with the map's name before them.
-    private record JedisMap(PerThread<Jedis> connections, byte[] name, int awaitedReplicas) implements MapStore {
+    private record JedisMap(JedisClient client, byte[] name) implements MapStore {
         @Override
         public byte @Nullable [] get(byte[] key) {
-            return connections.get().get(Records.qualified(name, key));
+            return client.exchange(jedis -> jedis.get(Records.qualified(name, key)));
         }
 
         @Override
         public void set(byte[] key, byte[] value) {
-            if (awaitedReplicas == 0) {
-                connections.get().set(Records.qualified(name, key), value);
+            if (client.awaitedReplicas == 0) {
+                client.exchange(jedis -> jedis.set(Records.qualified(name, key), value));
                 return;
             }
-            try (Pipeline pipeline = connections.get().pipelined()) {
-                Response<String> stored = pipeline.set(Records.qualified(name, key), value);
-                Response<Long> replicas = pipeline.waitReplicas(awaitedReplicas, 0);
-                pipeline.sync();
-                if (!"OK".equals(stored.get()) || replicas.get() < awaitedReplicas) {
-                    throw new IllegalStateException("SET returned " + stored.get() + ", and WAIT " + replicas.get());
-                }
+            List<Object> responses = client.pipelined(pipeline -> {
+                pipeline.set(Records.qualified(name, key), value);
+                pipeline.waitReplicas(client.awaitedReplicas, 0);
+            });
+            if (!"OK".equals(responses.getFirst()) || (Long) responses.getLast() < client.awaitedReplicas) {
+                throw new IllegalStateException("SET and WAIT returned " + responses);
             }
         }
 
         @Override
+        public void putAll(Map<byte[], byte[]> entries) {
+            client.pipelined(pipeline -> entries.forEach((key, value) -> pipeline.set(Records.qualified(name, key), value)));
+        }
+
+        @Override
         public void execute(Requests requests) {
-            List<Response<byte[]>> found = new ArrayList<>();
-            try (Pipeline pipeline = connections.get().pipelined()) {
-                requests.reads().forEach(key -> found.add(pipeline.get(Records.qualified(name, key))));
+            List<Object> found = client.pipelined(pipeline -> {
+                requests.reads().forEach(key -> pipeline.get(Records.qualified(name, key)));
                 for (int i = 0; i < requests.writes().size(); i++) {
                     pipeline.set(Records.qualified(name, requests.writes().get(i)), requests.value(i));
                 }
-                pipeline.sync();
-            }
-            for (int i = 0; i < found.size(); i++) {
-                requests.answer(i, found.get(i).get());
+            });
+            for (int i = 0; i < requests.reads().size(); i++) {
+                requests.answer(i, (byte[]) found.get(i));
             }
         }
 
         @Override
         public void remove(List<byte[]> keys) {
-            connections.get().del(keys.stream().map(key -> Records.qualified(name, key)).toArray(byte[][]::new));
+            client.exchange(jedis -> jedis.del(keys.stream().map(key -> Records.qualified(name, key)).toArray(byte[][]::new)));
+        }
+    }
+
+    private record JedisHash(JedisClient client, byte[] name) implements TableStore {
+        @Override
+        public void putAll(Map<byte[], byte[]> entries) {
+            client.exchange(jedis -> jedis.hset(name, entries));
+        }
+
+        @Override
+        public Collection<byte[]> getAll(List<byte[]> keys) {
+            return client.exchange(jedis -> jedis.hmget(name, keys.toArray(byte[][]::new)));
+        }
+
+        @Override
+        public Collection<byte[]> getAsync(List<byte[]> keys) {
+            return Lists.transform(client.pipelined(pipeline -> keys.forEach(key -> pipeline.hget(name, key))), byte[].class::cast);
+        }
+
+        @Override
+        public void scan(Consumer<byte[]> action) {
+            for (byte[] next = ScanParams.SCAN_POINTER_START_BINARY; next != null;) {
+                byte[] cursor = next;
+                ScanResult<Map.Entry<byte[], byte[]>> page = client.exchange(jedis -> jedis.hscan(name, cursor,
+                        new ScanParams().count(SCAN_PAGE)));
+                page.getResult().forEach(entry -> action.accept(entry.getValue()));
+                next = page.isCompleteIteration() ? null : page.getCursorAsBytes();
+            }
         }
     }
 
     /// A list: in from the left, out to the right.
-    private record JedisQueue(PerThread<Jedis> connections, byte[] name) implements QueueStore {
+    private record JedisQueue(JedisClient client, byte[] name) implements QueueStore {
         @Override
         public void put(byte[] element) {
-            connections.get().lpush(name, element);
+            client.exchange(jedis -> jedis.lpush(name, element));
         }
 
         @Override
         public byte @Nullable [] take(Duration patience) {
-            KeyValue<byte[], byte[]> taken = connections.get().brpop(patience.toNanos() / NANOS, name);
+            KeyValue<byte[], byte[]> taken = client.exchange(jedis -> jedis.brpop(patience.toNanos() / NANOS, name));
             return taken == null ? null : taken.getValue();
         }
 
         @Override
         public void putAll(List<byte[]> elements) {
-            connections.get().lpush(name, elements.toArray(byte[][]::new));
+            client.exchange(jedis -> jedis.lpush(name, elements.toArray(byte[][]::new)));
         }
 
         @Override
         public int takeAll(int most, Duration patience) {
-            List<byte[]> taken = connections.get().rpop(name, most);
+            List<byte[]> taken = client.exchange(jedis -> jedis.rpop(name, most));
             return taken != null && !taken.isEmpty() ? taken.size() : take(patience) == null ? 0 : 1;
         }
     }

@@ -2,16 +2,15 @@ package io.leasehold.benchmarks.subject;
 
 import com.google.common.collect.Streams;
 import com.google.common.io.Files;
+import io.leasehold.benchmarks.process.Build;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Poll;
 import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.Quorum;
-import io.leasehold.lease.NodeMain;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
-import io.leasehold.testsupport.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
@@ -33,7 +32,7 @@ public final class LeaseholdQuorum implements Quorum {
     public LeaseholdQuorum(Host host, long entries, int valueBytes) {
         mebibytes = MEBIBYTES_MIN + ((MEMORY_PER_DATA * entries * (valueBytes + ENTRY_OVERHEAD_BYTES)) >> 20);
         cluster = TestCluster.durable(host.directory(), MEMBERS).memory(mebibytes << 20).logsIn(host.directory())
-                .inProcesses(_ -> Jvm.of(NodeMain.class).options(NodeServer.LAUNCHER_OPTIONS).options(javaOptions).arguments(arguments));
+                .inProcesses(_ -> Build.OWN.nodeWithObjectTypes().options(javaOptions).arguments(arguments));
     }
 
     @Override
@@ -60,12 +59,12 @@ public final class LeaseholdQuorum implements Quorum {
     }
 
     public Connector replicated(Link link) {
-        return new DurableConnector(cluster.list(), link, true);
+        return new DefaultsConnector(cluster.list(), link, null, true, MEMBERS);
     }
 
     /// A map on the first node alone, as a leader's copy is. A client of all nodes would spread it, which slows reads on few cores.
     public Connector unreplicated(Link link) {
-        return new DurableConnector(cluster.list(0), link, false);
+        return new DefaultsConnector(cluster.list(0), link, null, true, 0);
     }
 
     /// Waits until all nodes have joined, since a map with three replicas is refused before.

@@ -1,39 +1,55 @@
 package io.leasehold.benchmarks.subject;
 
+import com.google.common.base.Suppliers;
+import com.google.common.collect.Lists;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.Records;
 import io.leasehold.benchmarks.workload.Requests;
+import io.leasehold.benchmarks.workload.TableStore;
 import io.lettuce.core.KeyValue;
 import io.lettuce.core.LettuceFutures;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.ScanArgs;
+import io.lettuce.core.ScanIterator;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Redis through Lettuce: a connection for each thread; many operations are written without flushing, and then flushed together.
 ///
 /// @param uri as `redis://127.0.0.1:6379` or `redis-socket:///tmp/redis.sock`
-record LettuceConnector(String uri) implements Connector {
+/// @param isShared whether all threads share one connection instead
+record LettuceConnector(String uri, boolean isShared) implements Connector {
     private static final double NANOS = 1e9;
     private static final int PATIENCE_SECONDS = 30;
+    private static final int SCAN_PAGE = 1000;
 
     @Override
     public Client connect() {
-        RedisClient client = RedisClient.create(RedisURI.create(uri));
-        return new LettuceClient(client, new PerThread<>(() -> client.connect(ByteArrayCodec.INSTANCE)),
+        return connect(RedisClient.create(RedisURI.create(uri)));
+    }
+
+    private Client connect(RedisClient client) {
+        Supplier<StatefulRedisConnection<byte[], byte[]>> open = () -> client.connect(ByteArrayCodec.INSTANCE);
+        return new LettuceClient(this, client, isShared ? Suppliers.ofInstance(open.get()) : new PerThread<>(open)::get,
                 new PerThread<>(() -> {
-                    StatefulRedisConnection<byte[], byte[]> connection = client.connect(ByteArrayCodec.INSTANCE);
+                    StatefulRedisConnection<byte[], byte[]> connection = open.get();
                     connection.setAutoFlushCommands(false);
                     return connection;
                 }));
@@ -41,7 +57,7 @@ record LettuceConnector(String uri) implements Connector {
 
     /// @param single for operations one by one
     /// @param many for operations that are flushed together
-    private record LettuceClient(RedisClient client, PerThread<StatefulRedisConnection<byte[], byte[]>> single,
+    private record LettuceClient(LettuceConnector connector, RedisClient client, Supplier<StatefulRedisConnection<byte[], byte[]>> single,
             PerThread<StatefulRedisConnection<byte[], byte[]>> many) implements Client {
         @Override
         public MapStore map(String name, long entries) {
@@ -54,14 +70,50 @@ record LettuceConnector(String uri) implements Connector {
         }
 
         @Override
+        public TableStore table(String name) {
+            return new LettuceHash(single, name.getBytes(StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public long increment() {
+            return single.get().sync().incr("counter".getBytes(StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public Client another() {
+            return connector.connect(client);
+        }
+
+        @Override
         public void close() {
-            single.all().forEach(StatefulRedisConnection::close);
-            many.all().forEach(StatefulRedisConnection::close);
             client.shutdown(0, 1, TimeUnit.SECONDS);
         }
     }
 
-    private record LettuceMap(PerThread<StatefulRedisConnection<byte[], byte[]>> single,
+    private record LettuceHash(Supplier<StatefulRedisConnection<byte[], byte[]>> single, byte[] name) implements TableStore {
+        @Override
+        public void putAll(Map<byte[], byte[]> entries) {
+            single.get().sync().hset(name, entries);
+        }
+
+        @Override
+        public Collection<byte[]> getAll(List<byte[]> keys) {
+            return Lists.transform(single.get().sync().hmget(name, keys.toArray(byte[][]::new)), KeyValue::getValue);
+        }
+
+        @Override
+        public Collection<byte[]> getAsync(List<byte[]> keys) {
+            return JdkMapStore.joinAll(keys, key -> single.get().async().hget(name, key));
+        }
+
+        @Override
+        public void scan(Consumer<byte[]> action) {
+            ScanIterator.hscan(single.get().sync(), name, ScanArgs.Builder.limit(SCAN_PAGE))
+                    .forEachRemaining(entry -> action.accept(entry.getValue()));
+        }
+    }
+
+    private record LettuceMap(Supplier<StatefulRedisConnection<byte[], byte[]>> single,
             PerThread<StatefulRedisConnection<byte[], byte[]>> many, byte[] name) implements MapStore {
         @Override
         public byte @Nullable [] get(byte[] key) {
@@ -71,6 +123,13 @@ record LettuceConnector(String uri) implements Connector {
         @Override
         public void set(byte[] key, byte[] value) {
             single.get().sync().set(Records.qualified(name, key), value);
+        }
+
+        @Override
+        public void putAll(Map<byte[], byte[]> entries) {
+            Map<byte[], byte[]> qualified = new IdentityHashMap<>(entries.size());
+            entries.forEach((key, value) -> qualified.put(Records.qualified(name, key), value));
+            single.get().sync().mset(qualified);
         }
 
         @Override
@@ -100,7 +159,7 @@ record LettuceConnector(String uri) implements Connector {
         }
     }
 
-    private record LettuceQueue(PerThread<StatefulRedisConnection<byte[], byte[]>> single, byte[] name) implements QueueStore {
+    private record LettuceQueue(Supplier<StatefulRedisConnection<byte[], byte[]>> single, byte[] name) implements QueueStore {
         @Override
         public void put(byte[] element) {
             single.get().sync().lpush(name, element);

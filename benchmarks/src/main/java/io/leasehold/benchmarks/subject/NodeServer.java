@@ -1,18 +1,19 @@
 package io.leasehold.benchmarks.subject;
 
+import io.leasehold.benchmarks.process.Build;
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.JavaServer;
 import io.leasehold.benchmarks.workload.Server;
 import io.leasehold.rdma.Link;
+import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// A memory node in a process of its own, with all links.
 public final class NodeServer implements Server {
-    /// The launcher gives these to a node.
-    static final List<String> LAUNCHER_OPTIONS = List.of("-XX:FreqInlineSize=60", "-XX:InlineSmallCode=500");
+    private static final Pattern ANNOUNCED = Pattern.compile("leasehold node \\d+ at (\\S+), .*");
 
     private final JavaServer server;
     private final long megabytes;
@@ -23,12 +24,19 @@ public final class NodeServer implements Server {
     }
 
     public static NodeServer start(Host host, long megabytes) throws IOException {
-        return start("node", host, megabytes);
+        return start(Build.OWN, host, megabytes, 0, null);
     }
 
-    /// The one with this number in an unreplicated cluster.
-    public static NodeServer startInCluster(Host host, long megabytes, int number) throws IOException {
-        return start("node-of-cluster", host, megabytes, Integer.toString(number));
+    /// One that the launcher of `build` starts.
+    ///
+    /// @param number in an unreplicated cluster
+    /// @param tls if given, the node demands TLS and a client certificate
+    public static NodeServer start(Build build, Host host, long megabytes, int number, @Nullable TlsFiles tls) throws IOException {
+        Jvm node = build.node().arguments(List.of("--memory", megabytes + "m", "--node", number, "--port", 0, "--until-stdin-closes"));
+        if (tls != null) {
+            node.arguments("--tls-ca", tls.authority(), "--tls-cert", tls.certificate(), "--tls-key", tls.key());
+        }
+        return new NodeServer(JavaServer.start("node-" + number, host, node), megabytes);
     }
 
     /// One whose sessions may hold so many leases that each block of a map can have one, and those of maps are an eighth of all.
@@ -41,22 +49,14 @@ public final class NodeServer implements Server {
         return start("node-with-regions", host, megabytes);
     }
 
-    /// One that demands TLS and a client certificate.
-    public static NodeServer startWithTls(Host host, long megabytes, TlsFiles files) throws IOException {
-        return start("node-with-tls", host, megabytes, files.authority(), files.certificate(), files.key());
-    }
-
-    private static NodeServer start(String kind, Host host, long megabytes, String... more) throws IOException {
-        List<String> arguments = Stream.concat(Stream.of(kind, Long.toString(megabytes)), Stream.of(more)).toList();
-        List<String> options = new ArrayList<>(List.of("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m"));
-        if (kind.equals("node-of-cluster")) {
-            options.addAll(LAUNCHER_OPTIONS);
-        }
-        return new NodeServer(JavaServer.start(kind, host, options, ServerMain.class, arguments), megabytes);
+    /// No option of the command `node` makes these kinds.
+    private static NodeServer start(String kind, Host host, long megabytes) throws IOException {
+        return new NodeServer(JavaServer.start(kind, host, Jvm.of(ServerMain.class).options(Build.NODE_OPTIONS)
+                .options("-Xmx512m", "-XX:MaxDirectMemorySize=" + (megabytes + 256) + "m").arguments(List.of(kind, megabytes))), megabytes);
     }
 
     public String address() {
-        return server.address();
+        return ANNOUNCED.matcher(server.address()).replaceFirst("$1");
     }
 
     /// The number of its process.

@@ -93,7 +93,7 @@ public enum Peer {
         public Connector connector(Peer peer) throws IOException {
             return switch (peer) {
                 case REDIS_JEDIS -> redis().jedis();
-                case REDIS_LETTUCE -> redis().lettuce();
+                case REDIS_LETTUCE -> redis().lettuce(false);
                 case REDIS_LETTUCE_UNIX -> redis().lettuceOverUnixSocket();
                 case MEMCACHED -> server(MEMCACHED, MemcachedServer.class, () -> MemcachedServer.start(host, megabytes))
                         .spymemcached();

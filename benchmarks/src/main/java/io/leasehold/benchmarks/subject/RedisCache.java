@@ -6,23 +6,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisPooled;
-import redis.clients.jedis.Pipeline;
 
 /// Redis with `allkeys-lfu` through a Jedis pool. It has a bound only on memory, so it gets what about so many entries take.
 public record RedisCache(String address, int entries) implements CacheStore.Opener {
-    private static final int POOL = 64;
-
     @Override
     public CacheStore open() {
-        ConnectionPoolConfig config = new ConnectionPoolConfig();
-        config.setMaxTotal(POOL);
-        config.setMaxIdle(POOL);
-        Jedis admin = new Jedis(HostAndPort.from(address));
-        Store store = new Store(new JedisPooled(HostAndPort.from(address), config), admin);
+        HostAndPort server = HostAndPort.from(address);
+        Jedis admin = new Jedis(server);
+        Store store = new Store(new JedisConnector(server.getHost(), server.getPort(), 0, true, null).connect(), admin);
         admin.flushAll();
         admin.configSet(Map.of("maxmemory", "0", "maxmemory-policy", "allkeys-lfu"));
         double _ = store.replay(IntStream.range(0, entries).toArray());
@@ -40,33 +33,31 @@ public record RedisCache(String address, int entries) implements CacheStore.Open
         return key.getBytes(StandardCharsets.UTF_8);
     }
 
-    private record Store(JedisPooled pool, Jedis admin) implements CacheStore {
+    private record Store(JedisConnector.JedisClient client, Jedis admin) implements CacheStore {
         @Override
         public byte @Nullable [] get(String key) {
-            return pool.get(bytes(key));
+            return client.exchange(jedis -> jedis.get(bytes(key)));
         }
 
         @Override
         public void put(String key, byte[] value) {
-            pool.set(bytes(key), value);
+            client.exchange(jedis -> jedis.set(bytes(key), value));
         }
 
         @Override
         public List<String> missing(List<String> keys) {
-            List<String> values = pool.mget(keys.toArray(String[]::new));
+            List<String> values = client.exchange(jedis -> jedis.mget(keys.toArray(String[]::new)));
             return IntStream.range(0, keys.size()).filter(i -> values.get(i) == null).mapToObj(keys::get).toList();
         }
 
         @Override
         public void putAll(Map<String, byte[]> entries) {
-            try (Pipeline pipeline = pool.pipelined()) {
-                entries.forEach((key, value) -> pipeline.set(bytes(key), value));
-            }
+            client.pipelined(pipeline -> entries.forEach((key, value) -> pipeline.set(bytes(key), value)));
         }
 
         @Override
         public long size() {
-            return pool.dbSize();
+            return client.exchange(Jedis::dbSize);
         }
 
         @Override
@@ -78,7 +69,7 @@ public record RedisCache(String address, int entries) implements CacheStore.Open
 
         @Override
         public void close() {
-            pool.close();
+            client.close();
             admin.close();
         }
     }

@@ -1,23 +1,19 @@
 package io.leasehold.benchmarks.subject;
 
-import com.google.common.base.Preconditions;
 import com.google.common.primitives.Longs;
 import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.ObjectWorkload;
-import java.util.List;
 import java.util.function.Consumer;
-import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 
 /// The structures of [ObjectWorkload] in a [ReplicatedRedis]: strings, a set for each vertex, and a sorted set.
 public final class RedisObjects implements ObjectWorkload.Store {
-    private static final int TIMEOUT_MILLIS = 60_000;
     private static final String VOTES = "votes";
 
-    private final PerThread<Jedis> connections;
+    private final JedisConnector.JedisClient client;
 
     private RedisObjects(JedisConnector primary) {
-        connections = new PerThread<>(() -> new Jedis(primary.host(), primary.port(), TIMEOUT_MILLIS));
+        client = primary.connect();
     }
 
     /// Takes what [ReplicatedRedis#start] has returned.
@@ -27,12 +23,7 @@ public final class RedisObjects implements ObjectWorkload.Store {
 
     /// The commands and `WAIT` share a round trip.
     private void write(Consumer<Pipeline> commands) {
-        try (Pipeline pipeline = connections.get().pipelined()) {
-            commands.accept(pipeline);
-            pipeline.waitReplicas(1, 0);
-            List<Object> responses = pipeline.syncAndReturnAll();
-            Preconditions.checkState(responses.stream().noneMatch(Exception.class::isInstance), "Redis responded %s", responses);
-        }
+        client.pipelined(commands.andThen(pipeline -> pipeline.waitReplicas(1, 0)));
     }
 
     @Override
@@ -42,7 +33,7 @@ public final class RedisObjects implements ObjectWorkload.Store {
 
     @Override
     public long get(long key) {
-        return Longs.fromByteArray(connections.get().get(Longs.toByteArray(key)));
+        return Longs.fromByteArray(client.exchange(jedis -> jedis.get(Longs.toByteArray(key))));
     }
 
     @Override
@@ -55,7 +46,7 @@ public final class RedisObjects implements ObjectWorkload.Store {
 
     @Override
     public long degree(long vertex) {
-        return connections.get().scard("v" + vertex);
+        return client.exchange(jedis -> jedis.scard("v" + vertex));
     }
 
     @Override
@@ -65,6 +56,6 @@ public final class RedisObjects implements ObjectWorkload.Store {
 
     @Override
     public int top() {
-        return connections.get().zrevrangeWithScores(VOTES, 0, ObjectWorkload.TOP - 1).size();
+        return client.exchange(jedis -> jedis.zrevrangeWithScores(VOTES, 0, ObjectWorkload.TOP - 1)).size();
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 
 /// A Redis server that keeps nothing on disk.
@@ -47,15 +48,27 @@ public final class RedisServer implements Server {
     }
 
     public Connector jedis() {
-        return new JedisConnector(NativeServer.LOOPBACK, server.port());
+        return new JedisConnector(NativeServer.LOOPBACK, server.port(), 0);
     }
 
-    Connector lettuce() {
-        return new LettuceConnector("redis://" + NativeServer.LOOPBACK + ":" + server.port());
+    /// Jedis as an application uses it.
+    ///
+    /// @param port its own, or that of a relay before it
+    public static Connector jedisPool(int port, @Nullable TlsFiles tls) {
+        return new JedisConnector(NativeServer.LOOPBACK, port, 0, true, tls);
+    }
+
+    /// @param isShared whether all threads share a connection, as in an application
+    public Connector lettuce(boolean isShared) {
+        return new LettuceConnector("redis://" + address(), isShared);
+    }
+
+    public Connector redisson() {
+        return new RedissonConnector(address());
     }
 
     Connector lettuceOverUnixSocket() {
-        return new LettuceConnector("redis-socket://" + socket);
+        return new LettuceConnector("redis-socket://" + socket, false);
     }
 
     /// What Redis reports as `used_memory`.

@@ -4,7 +4,6 @@ import com.hazelcast.core.HazelcastInstance;
 import io.leasehold.benchmarks.process.NativeServer;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
-import io.leasehold.lease.NodeSettings;
 import io.leasehold.rdma.DeviceOptions;
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
@@ -22,21 +21,10 @@ public final class ServerMain {
         PrintStream out = System.out;
         System.setOut(System.err);
         AutoCloseable server = switch (arguments[0]) {
-            case "node", "node-of-cluster", "node-for-blocks", "node-with-regions" -> {
+            case "node-for-blocks", "node-with-regions" -> {
                 NodeOptions options = NodeOptions.ofMemory(Long.parseLong(arguments[1]) << 20).allowingUnprotected();
-                MemoryNode node = MemoryNode.start(switch (arguments[0]) {
-                    case "node-for-blocks" -> options.withLimits(SESSIONS, LEASES, LEASES)
-                            .withDevice(DeviceOptions.soft().withMaxWindows(2 * LEASES));
-                    case "node-of-cluster" -> options.withNode(Integer.parseInt(arguments[2]));
-                    case "node-with-regions" -> options.withRegionsOnly();
-                    default -> options;
-                });
-                out.println(node.address());
-                yield node;
-            }
-            case "node-with-tls" -> {
-                MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(Long.parseLong(arguments[1]) << 20).allowingUnprotected(),
-                        NodeSettings.builder().tls(new TlsFiles(arguments[2], arguments[3], arguments[4]).read()).build());
+                MemoryNode node = MemoryNode.start(arguments[0].equals("node-with-regions") ? options.withRegionsOnly()
+                        : options.withLimits(SESSIONS, LEASES, LEASES).withDevice(DeviceOptions.soft().withMaxWindows(2 * LEASES)));
                 out.println(node.address());
                 yield node;
             }

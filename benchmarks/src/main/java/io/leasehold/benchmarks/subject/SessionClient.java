@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,16 @@ public final class SessionClient implements Client {
         }
 
         @Override
+        public void put(byte[] key, byte[] value) {
+            map.put(key, value);
+        }
+
+        @Override
+        public void putAll(Map<byte[], byte[]> entries) {
+            map.putAll(entries);
+        }
+
+        @Override
         public void execute(Requests requests) {
             MapBatch<byte[], byte[]> batch = batches.get();
             batch.clear();
@@ -107,7 +118,7 @@ public final class SessionClient implements Client {
         }
     }
 
-    private record RemoteQueueStore(RemoteQueue<byte[]> queue) implements QueueStore {
+    record RemoteQueueStore(RemoteQueue<byte[]> queue) implements QueueStore {
         @Override
         public void put(byte[] element) throws InterruptedException {
             queue.put(element);

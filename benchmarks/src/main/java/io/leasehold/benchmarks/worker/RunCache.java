@@ -1,8 +1,9 @@
 package io.leasehold.benchmarks.worker;
 
+import com.google.common.collect.ImmutableMap;
 import io.leasehold.benchmarks.workload.CacheStore;
 import io.leasehold.benchmarks.workload.CacheTrace;
-import java.io.Serializable;
+import io.leasehold.testsupport.rounds.Metric;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.Callable;
@@ -14,17 +15,13 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
 /// Runs one turn on a full cache. Of each 20 operations, 19 read Zipfian keys and one writes any key, which mostly evicts another.
-public record RunCache(CacheStore.Opener server, int keys, Duration turn) implements Task<RunCache.Result> {
+public record RunCache(CacheStore.Opener server, int keys, Duration turn) implements Task<ImmutableMap<Metric, Double>> {
     public static final int THREADS = 16;
     private static final int OPERATIONS_PER_WRITE = 20;
     private static final int READS_PER_KEY = 2;
 
-    /// What a turn has done.
-    public record Result(double perSecond, double hitRate, double evictionsPerWrite) implements Serializable {
-    }
-
     @Override
-    public Result perform(Workbench workbench) throws Exception {
+    public ImmutableMap<Metric, Double> perform(Workbench workbench) throws Exception {
         int[] trace = workbench.keep("trace", () -> CacheTrace.ZIPF.generate(READS_PER_KEY * keys, keys, 0));
         CacheStore cache = workbench.keep("cache", () -> {
             CacheStore opened = server.open();
@@ -41,8 +38,9 @@ public record RunCache(CacheStore.Opener server, int keys, Duration turn) implem
                 writes += ended.get();
             }
         }
-        return new Result(1e9 * writes * OPERATIONS_PER_WRITE / (System.nanoTime() - startNanos),
-                hits.doubleValue() / (writes * (OPERATIONS_PER_WRITE - 1)), (double) (cache.evictions() - evictions) / writes);
+        return ImmutableMap.of(Metric.RATE, 1e9 * writes * OPERATIONS_PER_WRITE / (System.nanoTime() - startNanos),
+                Metric.HIT_RATE, hits.doubleValue() / (writes * (OPERATIONS_PER_WRITE - 1)),
+                Metric.EVICTIONS, (double) (cache.evictions() - evictions) / writes);
     }
 
     private long loop(CacheStore cache, int[] trace, LongAdder hits, long endNanos) {

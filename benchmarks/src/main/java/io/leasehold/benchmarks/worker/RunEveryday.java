@@ -1,11 +1,13 @@
 package io.leasehold.benchmarks.worker;
 
-import io.leasehold.benchmarks.report.EverydayReport.Turn;
+import com.google.common.base.Preconditions;
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Lists;
+import io.leasehold.benchmarks.worker.EverydaySteps.Step;
+import io.leasehold.benchmarks.workload.EverydayData;
 import io.leasehold.benchmarks.workload.EverydayRow;
-import io.leasehold.benchmarks.workload.EverydayStore;
-import java.nio.ByteBuffer;
+import io.leasehold.testsupport.rounds.Metric;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -13,42 +15,45 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 
-/// Runs one turn of an everyday workload on keys that are chosen uniformly, and checks each value that it reads. An operation of
-/// the load is one entry, and its latency that of a batch.
+/// Runs one turn of an everyday workload. An operation of the load is one entry, and its latency that of a batch.
 ///
-/// @param keys how many there are; for [EverydayRow#FIRST_PUTS], how many it writes
-/// @param turn how long it runs, unless the row runs once
-public record RunEveryday(EverydayStore.Opener server, List<Long> serverPids, EverydayRow row, int keys, int valueBytes, Duration turn)
-        implements Task<Turn> {
-    private static final int LOAD_BATCH = 1000;
-
-    static EverydayStore store(Workbench workbench, EverydayStore.Opener server, int sessions) throws Exception {
-        return workbench.keep("everyday-" + sessions, () -> server.open(sessions));
-    }
+/// @param time how long it runs; for [EverydayRow#AFTER_REST], how long the client must have been idle before
+public record RunEveryday(EverydayData data, List<Long> serverPids, EverydayRow row, int firstPuts, Duration time)
+        implements Task<ImmutableMap<Metric, Double>> {
+    private static final int GETS_AFTER_REST = 20;
+    private static final long PACE_NANOS = 1_000_000;
+    /// The kernel counts a process's time in such ticks.
+    private static final long CPU_TICK_NANOS = 10_000_000;
 
     @Override
-    public Turn perform(Workbench workbench) throws Exception {
-        EverydayStore store = store(workbench, server, row.sessions());
-        long counted = row == EverydayRow.HOT_KEY ? store.increment("hot") : 0;
+    public ImmutableMap<Metric, Double> perform(Workbench workbench) throws Exception {
+        EverydaySteps steps = EverydaySteps.of(workbench, data);
+        AtomicLong lastUseNanos = workbench.keep("last use", () -> new AtomicLong(System.nanoTime()));
         Histogram latencies = new Histogram(2);
-        long tripsBefore = store.roundTrips();
+        Callable<Long> work = prepare(steps, latencies);
+        if (row == EverydayRow.AFTER_REST) {
+            TimeUnit.NANOSECONDS.sleep(lastUseNanos.get() + time.toNanos() - System.nanoTime());
+        }
+        long counted = row == EverydayRow.HOT_KEY ? steps.client.increment() : 0;
+        long tripsBefore = steps.client.roundTrips();
         long cpuBefore = cpuNanos();
         long startNanos = System.nanoTime();
-        long operations = row.runsOnce() ? fill(store, latencies) : inThreads(store, latencies, startNanos + turn.toNanos());
-        double seconds = (System.nanoTime() - startNanos) / 1e9;
-        Turn result = new Turn(operations / seconds, latencies.getValueAtPercentile(99) / 1e3,
-                (cpuNanos() - cpuBefore) / 1e3 / operations, (double) (store.roundTrips() - tripsBefore) / operations);
-        if (row == EverydayRow.HOT_KEY && store.increment("hot") != counted + operations + 1) {
-            throw new IllegalStateException("the counter has not grown by the " + operations + " increments of the turn");
-        }
-        return result;
+        double operations = work.call();
+        lastUseNanos.set(System.nanoTime());
+        ImmutableMap<Metric, Double> figures = ImmutableMap.of(Metric.RATE, 1e9 * operations / (lastUseNanos.get() - startNanos),
+                Metric.P50, latencies.getValueAtPercentile(50) / 1e3, Metric.P99, latencies.getValueAtPercentile(99) / 1e3,
+                Metric.CPU_MICROS, Math.max(CPU_TICK_NANOS, cpuNanos() - cpuBefore) / 1e3 / operations,
+                Metric.ROUND_TRIPS, (steps.client.roundTrips() - tripsBefore) / operations);
+        Preconditions.checkState(row != EverydayRow.HOT_KEY || steps.client.increment() == counted + (long) operations + 1,
+                "the counter has not grown by the %s increments of the turn", (long) operations);
+        return figures;
     }
 
     private long cpuNanos() {
@@ -56,73 +61,72 @@ public record RunEveryday(EverydayStore.Opener server, List<Long> serverPids, Ev
                 .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos()).sum();
     }
 
-    private long fill(EverydayStore store, Histogram latencies) {
-        int step = row == EverydayRow.LOAD ? LOAD_BATCH : 1;
-        for (int first = 0; first < keys; first += step) {
-            Map<String, byte[]> batch = new HashMap<>();
-            for (int i = first; row == EverydayRow.LOAD && i < Math.min(keys, first + step); i++) {
-                batch.put(key(i), value(i));
-            }
-            long startNanos = System.nanoTime();
-            if (batch.isEmpty()) {
-                store.put("first:" + first, value(first));
-            } else {
-                store.putAll(batch);
-            }
-            latencies.recordValue(System.nanoTime() - startNanos);
+    /// Does what must not count, and returns the work, which tells how many operations it has done.
+    private Callable<Long> prepare(EverydaySteps steps, Histogram latencies) throws Exception {
+        if (row == EverydayRow.LOAD) {
+            return () -> load(steps, latencies);
         }
-        return keys;
+        if (row == EverydayRow.FIRST_PUTS) {
+            AtomicInteger next = new AtomicInteger(data.keys());
+            return () -> repeat(() -> steps.put(next.getAndIncrement()), firstPuts, 0, latencies);
+        }
+        Step first = steps.stepOf(row);
+        if (row == EverydayRow.AFTER_REST) {
+            return () -> repeat(first, GETS_AFTER_REST, 0, latencies);
+        }
+        if (row == EverydayRow.PACED) {
+            // A light load has no rests.
+            repeat(first, GETS_AFTER_REST, 0, new Histogram(2));
+            return () -> repeat(first, time.toNanos() / PACE_NANOS, PACE_NANOS, latencies);
+        }
+        List<Step> all = Lists.newArrayList(first);
+        while (all.size() < row.threads) {
+            all.add((row == EverydayRow.THREADS ? steps.ofThread(all.size()) : steps).stepOf(row));
+        }
+        return () -> inThreads(all, latencies);
     }
 
-    private long inThreads(EverydayStore store, Histogram latencies, long endNanos) throws InterruptedException, ExecutionException {
+    private long load(EverydaySteps steps, Histogram latencies) throws Exception {
+        for (int first = 0; first < data.keys(); first += EverydaySteps.LOAD_BATCH) {
+            Map<byte[], byte[]> batch = steps.entries(first, data.keys());
+            repeat(() -> steps.data.putAll(batch), 1, 0, latencies);
+        }
+        return data.keys();
+    }
+
+    /// @param paceNanos the least time from the start of one step to that of the next
+    private static long repeat(Step step, long count, long paceNanos, Histogram latencies) throws Exception {
+        for (long done = 0; done < count; done++) {
+            long startNanos = System.nanoTime();
+            step.run();
+            long tookNanos = System.nanoTime() - startNanos;
+            latencies.recordValue(tookNanos);
+            LockSupport.parkNanos(paceNanos - tookNanos);
+        }
+        return count;
+    }
+
+    private long inThreads(List<Step> steps, Histogram latencies) throws InterruptedException, ExecutionException {
+        long endNanos = System.nanoTime() + time.toNanos();
         Thread.Builder threads = row == EverydayRow.VIRTUAL ? Thread.ofVirtual() : Thread.ofPlatform();
-        List<Callable<Histogram>> loops = IntStream.range(0, row.threads())
-                .<Callable<Histogram>>mapToObj(number -> () -> loop(store.forThread(number), endNanos)).toList();
         try (ExecutorService pool = Executors.newThreadPerTaskExecutor(threads.factory())) {
-            for (Future<Histogram> loop : pool.invokeAll(loops)) {
+            for (Future<Histogram> loop : pool.invokeAll(steps.stream().<Callable<Histogram>>map(step -> () -> loop(step, endNanos))
+                    .toList())) {
                 latencies.add(loop.get());
             }
         }
         return latencies.getTotalCount();
     }
 
-    private Histogram loop(EverydayStore store, long endNanos) throws InterruptedException {
+    private static Histogram loop(Step step, long endNanos) throws Exception {
         Histogram latencies = new Histogram(2);
-        RandomGenerator random = ThreadLocalRandom.current();
         long nowNanos = System.nanoTime();
         do {
             long startNanos = nowNanos;
-            operate(store, random);
+            step.run();
             nowNanos = System.nanoTime();
             latencies.recordValue(nowNanos - startNanos);
         } while (nowNanos - endNanos < 0);
         return latencies;
-    }
-
-    private void operate(EverydayStore store, RandomGenerator random) throws InterruptedException {
-        int number = random.nextInt(keys);
-        if (row == EverydayRow.HOT_KEY) {
-            store.increment("hot");
-        } else if (row == EverydayRow.QUEUE) {
-            check(store.putThenTake(value(0)), 0);
-        } else if (row == EverydayRow.GET || random.nextBoolean()) {
-            check(store.get(key(number)), number);
-        } else {
-            store.put(key(number), value(number));
-        }
-    }
-
-    private static String key(int number) {
-        return "user:" + number;
-    }
-
-    private byte[] value(int number) {
-        return ByteBuffer.allocate(valueBytes).putInt(number).array();
-    }
-
-    private void check(byte @Nullable [] value, int number) {
-        if (value == null || value.length != valueBytes || ByteBuffer.wrap(value).getInt() != number) {
-            throw new IllegalStateException("the server returned a wrong value for " + key(number));
-        }
     }
 }

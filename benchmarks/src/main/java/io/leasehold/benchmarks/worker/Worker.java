@@ -11,6 +11,7 @@ import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /// A process of clients, seen from the process that directs it. One task at a time.
 public final class Worker implements AutoCloseable {
@@ -35,7 +36,12 @@ public final class Worker implements AutoCloseable {
     /// @param megabytes its heap at most
     /// @throws IOException with what the process complained about, if that fails
     public static Worker start(String name, Host host, long megabytes, Connector connector) throws IOException {
-        Child child = host.start(name, Jvm.of(WorkerMain.class).options(options(megabytes)).command());
+        return start(name, host, megabytes, connector, jvm -> jvm.options(connector.javaOptions()));
+    }
+
+    /// The same in a JVM with further options, or another class path.
+    public static Worker start(String name, Host host, long megabytes, Connector connector, UnaryOperator<Jvm> change) throws IOException {
+        Child child = host.start(name, change.apply(Jvm.of(WorkerMain.class).options(options(megabytes))).command());
         try {
             ObjectOutputStream tasks = new ObjectOutputStream(child.process().getOutputStream());
             tasks.writeObject(connector);

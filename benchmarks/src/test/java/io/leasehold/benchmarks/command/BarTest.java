@@ -3,10 +3,10 @@ package io.leasehold.benchmarks.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.benchmarks.report.Bar;
-import io.leasehold.benchmarks.report.Cell;
-import io.leasehold.benchmarks.report.Metric;
-import io.leasehold.benchmarks.report.Ratio;
-import io.leasehold.benchmarks.report.Results;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Ratio;
+import io.leasehold.testsupport.rounds.Results;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

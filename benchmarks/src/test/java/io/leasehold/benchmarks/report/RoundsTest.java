@@ -3,6 +3,13 @@ package io.leasehold.benchmarks.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Progress;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Spread;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -41,6 +48,12 @@ final class RoundsTest {
     void roundsInterleave_andWhoBeginsChanges() throws Exception {
         run(2);
         assertThat(ran).containsExactly("yA", "xA", "yB", "xB", "xA", "yA", "xB", "yB", "yA", "xA", "yB", "xB");
+    }
+
+    @Test
+    void warmUpRoundsDoNotCount() throws Exception {
+        Results results = Rounds.inTurns(List.of(trial("x", "A")), 3, 2, Duration.ofMillis(20), new Results());
+        assertThat(results.figures("x", Cell.of("map", "one at a time", "A"), Metric.RATE)).containsExactly(4.0, 5.0);
     }
 
     @Test

@@ -3,6 +3,11 @@ package io.leasehold.benchmarks.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Ratio;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Spread;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,7 @@
 package io.leasehold.spring;
 
 import com.google.common.base.Preconditions;
-import com.google.common.collect.ArrayListMultimap;
-import com.google.common.collect.ListMultimap;
-import com.google.common.math.Quantiles;
-import io.leasehold.lease.NodeMain;
+import com.google.common.collect.ImmutableMap;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -12,10 +9,17 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Ratio;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.io.Serializable;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,13 +44,16 @@ import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /// Measures the hits of a `@Cacheable` method over TCP and on the node's host, beside Spring Data Redis with Lettuce. Each has an
-/// application process and its default settings, and they take turns. The argument names the Redis server's program.
+/// application process and its default settings, and they take turns.
+///
+/// `HitSpeed ARCHIVE/bin/leasehold REDIS-SERVER [--check]`
 final class HitSpeed {
     private static final int THREADS = 16;
     private static final int KEYS = 2000;
     private static final int WARM_UP_TURNS = 15;
     private static final int TURNS = 9;
     private static final Duration TURN = Duration.ofSeconds(1);
+    private static final Map<String, Double> TARGETS = ImmutableMap.of("TCP", 1.5, "one host", 5.0);
     private static final String RESULT = "hits a second: ";
 
     enum Value { RECORD, TEXT, TEN_RECORDS, MUTABLE_LIST }
@@ -61,19 +68,24 @@ final class HitSpeed {
     public static void main(String[] args) throws Exception {
         int nodePort = Ports.unused();
         int redisPort = Ports.unused();
+        boolean holds = true;
         try {
-            serve(nodePort, Jvm.of(NodeMain.class).arguments("--memory", "256m", "--port", "" + nodePort).builder());
-            serve(redisPort, new ProcessBuilder(args[0], "--bind", "127.0.0.1", "--port", "" + redisPort, "--save", ""));
-            Map<String, Process> leasehold = new LinkedHashMap<>();
-            for (String place : List.of("TCP", "one host")) {
-                leasehold.put(place, Jvm.of(Application.class).arguments(place, "" + nodePort).start());
+            serve(nodePort, Jvm.launchedBy(Path.of(args[0]), "node").arguments("--memory", "256m", "--port", "" + nodePort).builder());
+            serve(redisPort, new ProcessBuilder(args[1], "--bind", "127.0.0.1", "--port", "" + redisPort, "--save", ""));
+            Map<String, Process> applications = new LinkedHashMap<>();
+            for (String place : TARGETS.keySet()) {
+                applications.put(place, Jvm.of(Application.class).arguments(place, "" + nodePort).start());
             }
-            Process redis = Jvm.of(Application.class).arguments("redis", "" + redisPort).start();
+            applications.put("redis", Jvm.of(Application.class).arguments("redis", "" + redisPort).start());
             for (Value value : Value.values()) {
-                compare(value, leasehold, redis);
+                holds &= compare(value, applications);
             }
         } finally {
             ProcessHandle.current().children().forEach(ProcessHandle::destroy);
+        }
+        if (List.of(args).contains("--check") && !holds) {
+            System.out.println("a ratio falls short of " + TARGETS);
+            System.exit(1);
         }
     }
 
@@ -88,23 +100,19 @@ final class HitSpeed {
         });
     }
 
-    private static void compare(Value value, Map<String, Process> leasehold, Process redis) throws IOException {
-        ListMultimap<String, Double> rates = ArrayListMultimap.create();
-        ListMultimap<String, Double> ratios = ArrayListMultimap.create();
-        for (int turn = -WARM_UP_TURNS; turn < TURNS; turn++) {
-            double theirs = turnOf(redis, value);
-            for (String place : leasehold.keySet()) {
-                double ours = turnOf(leasehold.get(place), value);
-                if (turn >= 0) {
-                    rates.put(place, ours);
-                    ratios.put(place, ours / theirs);
-                }
-            }
+    /// Prints the ratios, and returns whether they meet the targets.
+    private static boolean compare(Value value, Map<String, Process> applications) throws Exception {
+        Cell cell = Cell.of("Spring", "hits", value.name());
+        Results results = Rounds.inTurns(applications.entrySet().stream().map(one -> new Trial(one.getKey(), cell,
+                (_, sink) -> sink.add(Metric.RATE, turnOf(one.getValue(), value)))).toList(), WARM_UP_TURNS, TURNS, TURN, new Results());
+        boolean holds = true;
+        for (String place : TARGETS.keySet()) {
+            Ratio ratio = results.advantage(place, "redis", cell, Metric.RATE).orElseThrow();
+            System.out.printf(Locale.ROOT, "%-12s %-8s %,9.0f hits a second, %.2f times Spring Data Redis (%.2f to %.2f)%n", value, place,
+                    results.median(place, cell, Metric.RATE), ratio.median(), ratio.low(), ratio.high());
+            holds &= ratio.median() >= TARGETS.get(place);
         }
-        leasehold.keySet().forEach(place -> System.out.printf(Locale.ROOT,
-                "%-12s %-8s %,9.0f hits a second, %.2f times Spring Data Redis (%.2f to %.2f)%n", value, place,
-                Quantiles.median().compute(rates.get(place)), Quantiles.median().compute(ratios.get(place)),
-                Collections.min(ratios.get(place)), Collections.max(ratios.get(place))));
+        return holds;
     }
 
     private static double turnOf(Process application, Value value) throws IOException {

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Builds the command of a child JVM, which gets the JDK, the class path and the [Tier] of this one, and native access. Not thread-safe.
 public final class Jvm {
@@ -15,10 +17,17 @@ public final class Jvm {
     private final String mainClass;
     private final List<String> options = new ArrayList<>();
     private final List<String> arguments = new ArrayList<>();
+    private final @Nullable Path launcher;
     private String classPath = CLASS_PATH;
 
-    private Jvm(String mainClass) {
+    private Jvm(String mainClass, @Nullable Path launcher) {
         this.mainClass = mainClass;
+        this.launcher = launcher;
+    }
+
+    /// A JVM that an archive's launcher starts for one of its commands. Options and another class path add to the launcher's own.
+    public static Jvm launchedBy(Path launcher, String command) {
+        return new Jvm(command, launcher);
     }
 
     /// A JVM that runs `main`.
@@ -28,7 +37,7 @@ public final class Jvm {
 
     /// A JVM that runs the class of this name.
     public static Jvm of(String mainClass) {
-        return new Jvm(mainClass);
+        return new Jvm(mainClass, null);
     }
 
     /// Adds options for `java`.
@@ -66,6 +75,12 @@ public final class Jvm {
 
     /// The command, for callers that put another program in front of it.
     public List<String> command() {
+        if (launcher != null) {
+            return Stream.concat(Stream.of("env", "JAVA_HOME=" + System.getProperty("java.home"),
+                    "LEASEHOLD_JAVA_OPTS=" + String.join(" ", options),
+                    "LEASEHOLD_CLASS_PATH=" + (classPath.equals(CLASS_PATH) ? "" : classPath), launcher.toString(), mainClass),
+                    arguments.stream()).toList();
+        }
         List<String> command = new ArrayList<>(List.of(tool("java"), "--enable-native-access=ALL-UNNAMED",
                 "-D" + Tier.PROPERTY + "=" + Tier.NAME));
         if (Tier.isQuick()) {

@@ -6,11 +6,15 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rdma.PostStatus;
 import io.leasehold.rdma.SendBatch;
 import io.leasehold.rdma.internal.NicClock;
+import io.leasehold.testsupport.rounds.Cell;
+import io.leasehold.testsupport.rounds.Metric;
+import io.leasehold.testsupport.rounds.Results;
+import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Trial;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -65,23 +69,18 @@ final class LinkSpeed {
             candidates.add(remote(Link.SHARED_MEMORY));
             candidates.add(remote(Link.TCP));
             candidates.add(local());
-            var single = new double[candidates.size()][rounds];
-            var batched = new double[candidates.size()][rounds];
-            for (int round = -1; round < rounds; round++) {
-                for (int i = 0; i < candidates.size(); i++) {
-                    double one = candidates.get(i).perSecond(1, seconds);
-                    double many = candidates.get(i).perSecond(DEPTH, seconds);
-                    // The first round is for the compiler.
-                    if (round >= 0) {
-                        single[i][round] = one;
-                        batched[i][round] = many;
-                    }
-                }
+            Cell single = Cell.of("links", "READ", "one at a time");
+            Cell batched = Cell.of("links", "READ", "in batches");
+            List<Trial> trials = new ArrayList<>();
+            for (Candidate candidate : candidates) {
+                trials.add(new Trial(candidate.name(), single, (_, sink) -> sink.add(Metric.RATE, candidate.perSecond(1, seconds))));
+                trials.add(new Trial(candidate.name(), batched, (_, sink) -> sink.add(Metric.RATE, candidate.perSecond(DEPTH, seconds))));
             }
+            Results results = Rounds.inTurns(trials, 1, rounds, Duration.ofNanos((long) (seconds * NANOS)), new Results());
             System.out.printf("%d rounds of %.1f s: median (lowest to highest)%n", rounds, seconds);
-            for (int i = 0; i < candidates.size(); i++) {
-                System.out.printf("%-14s one at a time: %s ns each; in batches of %d: %s ns each%n", candidates.get(i).name(),
-                        nanos(single[i]), DEPTH, nanos(batched[i]));
+            for (String name : results.subjects(single)) {
+                System.out.printf("%-14s one at a time: %s ns each; in batches of %d: %s ns each%n", name,
+                        nanos(results.figures(name, single, Metric.RATE)), DEPTH, nanos(results.figures(name, batched, Metric.RATE)));
             }
         } finally {
             for (Candidate candidate : candidates) {
@@ -90,8 +89,8 @@ final class LinkSpeed {
         }
     }
 
-    private static String nanos(double[] perSecond) {
-        double[] sorted = Arrays.stream(perSecond).map(rate -> NANOS / rate).sorted().toArray();
+    private static String nanos(List<Double> perSecond) {
+        double[] sorted = perSecond.stream().mapToDouble(rate -> NANOS / rate).sorted().toArray();
         return String.format("%,9.1f (%,.1f to %,.1f)", sorted[sorted.length / 2], sorted[0], sorted[sorted.length - 1]);
     }
 

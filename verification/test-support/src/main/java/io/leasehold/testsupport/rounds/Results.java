@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,25 +16,28 @@ public final class Results {
     }
 
     /// One series.
-    record Series(String subject, Cell cell, Metric metric, List<Double> figures) {
-        Spread spread() {
+    public record Series(String subject, Cell cell, Metric metric, List<Double> figures) {
+        public Spread spread() {
             return Spread.of(figures.stream().mapToDouble(Double::doubleValue).toArray());
         }
     }
 
     private final Map<Key, List<Double>> figures = new LinkedHashMap<>();
 
+    public Results() {
+    }
+
     public void add(String subject, Cell cell, Metric metric, double figure) {
         figures.computeIfAbsent(new Key(subject, cell, metric), _ -> new ArrayList<>()).add(figure);
     }
 
-    Collection<Series> series() {
+    public Collection<Series> series() {
         return figures.entrySet().stream()
                 .map(entry -> new Series(entry.getKey().subject(), entry.getKey().cell(), entry.getKey().metric(), entry.getValue()))
                 .toList();
     }
 
-    Set<Cell> cells() {
+    public Set<Cell> cells() {
         Set<Cell> cells = new LinkedHashSet<>();
         figures.keySet().forEach(key -> cells.add(key.cell()));
         return cells;
@@ -45,7 +48,7 @@ public final class Results {
         return cells().stream().filter(cell -> cell.parts().containsAll(List.of(parts))).toList();
     }
 
-    Set<String> subjects() {
+    public Set<String> subjects() {
         Set<String> subjects = new LinkedHashSet<>();
         figures.keySet().forEach(key -> subjects.add(key.subject()));
         return subjects;
@@ -58,9 +61,14 @@ public final class Results {
     }
 
     /// How a subject did, if it was measured.
-    Optional<Spread> spread(String subject, Cell cell, Metric metric) {
+    public Optional<Spread> spread(String subject, Cell cell, Metric metric) {
         return Optional.ofNullable(figures.get(new Key(subject, cell, metric)))
                 .map(series -> Spread.of(series.stream().mapToDouble(Double::doubleValue).toArray()));
+    }
+
+    /// The median of a subject's figures in a cell, or NaN if it has none.
+    public double median(String subject, Cell cell, Metric metric) {
+        return spread(subject, cell, metric).map(Spread::median).orElse(Double.NaN);
     }
 
     /// What was measured of a subject in a cell, round by round; nothing if it was not.

@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /// Nothing of it counts.
 public final class Rounds {
     /// A shorter turn would measure its own beginning.
-    static final Duration TURN_MIN = Duration.ofMillis(20);
+    public static final Duration TURN_MIN = Duration.ofMillis(20);
     /// The warm-up takes no larger part of the time, unless more is asked for.
     private static final int WARM_UP_PARTS_MIN = 4;
 
@@ -67,16 +67,27 @@ public final class Rounds {
         progress.begin(warmUp.toNanos() * groupSizes().size() + (long) trials.size() * (rounds + 1) * nanos);
         for (List<Trial> stage : trials.stream().collect(Collectors.groupingBy(Trial::stage, TreeMap::new, Collectors.toList())).values()) {
             warmUp(stage, warmUp.toNanos(), nanos);
-            run(stage, nanos, results);
+            run(stage, 1, nanos, results);
         }
         progress.end();
         return results;
     }
 
-    private void run(List<Trial> stage, long nanos, Results results) throws Exception {
-        for (int round = 0; round <= rounds; round++) {
+    /// Runs trials of one stage in `warmUpRounds` that do not count and `rounds` that do, and adds their figures to `results`.
+    ///
+    /// @param turn ignored by a trial that does a fixed amount of work
+    public static Results inTurns(List<Trial> trials, int warmUpRounds, int rounds, Duration turn, Results results) throws Exception {
+        Progress progress = new Progress(System.err);
+        progress.begin((long) trials.size() * (warmUpRounds + rounds) * turn.toNanos());
+        new Rounds(trials, rounds, progress).run(trials, warmUpRounds, turn.toNanos(), results);
+        progress.end();
+        return results;
+    }
+
+    private void run(List<Trial> stage, int warmUpRounds, long nanos, Results results) throws Exception {
+        for (int round = 1 - warmUpRounds; round <= rounds; round++) {
             for (Trial trial : order(stage, round)) {
-                if (round == 0) {
+                if (round <= 0) {
                     warmUp(trial, nanos);
                 } else {
                     progress.step("round " + round + " of " + rounds + ": " + trial.label(), nanos);

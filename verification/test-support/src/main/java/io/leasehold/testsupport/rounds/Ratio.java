@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 import java.util.Arrays;
 import java.util.List;
@@ -38,7 +38,7 @@ public record Ratio(double median, double low, double high) {
     }
 
     /// Whether `bar` lies between the bounds, so that it is not sure on which side of it the ratio is.
-    boolean mayBe(double bar) {
+    public boolean mayBe(double bar) {
         return low < bar && bar < high;
     }
 

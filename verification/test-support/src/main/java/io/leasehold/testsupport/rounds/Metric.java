@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 /// What a figure counts.
 public enum Metric {
@@ -6,7 +6,11 @@ public enum Metric {
     P50("p50 µs"),
     P99("p99 µs"),
     P999("p99.9 µs"),
-    MICROS("µs");
+    MICROS("µs"),
+    CPU_MICROS("CPU µs/op"),
+    ROUND_TRIPS("round trips/op"),
+    HIT_RATE("hits/read"),
+    EVICTIONS("evictions/write");
 
     private final String title;
 
@@ -15,7 +19,7 @@ public enum Metric {
     }
 
     /// With its unit.
-    String title() {
+    public String title() {
         return title;
     }
 

@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 import java.util.List;
 
@@ -20,22 +20,22 @@ public record Cell(List<String> parts) {
     }
 
     /// What it has in common with others.
-    String group() {
+    public String group() {
         return String.join(", ", parts.subList(0, GROUP_PARTS));
     }
 
     /// What it is within its group.
-    String name() {
+    public String name() {
         return String.join(" ", parts.subList(GROUP_PARTS, parts.size()));
     }
 
     /// For people.
-    String label() {
+    public String label() {
         return String.join(", ", parts);
     }
 
     /// For a column of a CSV file.
-    String path() {
+    public String path() {
         return String.join("/", parts);
     }
 }

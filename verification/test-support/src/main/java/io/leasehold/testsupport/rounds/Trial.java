@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 /// One subject in one cell: what is run once a round.
 ///

@@ -1,4 +1,4 @@
-package io.leasehold.benchmarks.report;
+package io.leasehold.testsupport.rounds;
 
 import java.util.Arrays;
 
@@ -7,9 +7,9 @@ import java.util.Arrays;
 /// Quartiles interpolate between neighbours: the p-quantile of n sorted figures is at position p · (n − 1), from 0.
 ///
 /// @param count how many figures
-record Spread(double lowerQuartile, double median, double upperQuartile, int count) {
+public record Spread(double lowerQuartile, double median, double upperQuartile, int count) {
     /// Of at least one figure.
-    static Spread of(double... figures) {
+    public static Spread of(double... figures) {
         if (figures.length == 0) {
             throw new IllegalArgumentException("no figures");
         }

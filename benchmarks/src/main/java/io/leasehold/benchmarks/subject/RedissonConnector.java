@@ -1,0 +1,53 @@
+package io.leasehold.benchmarks.subject;
+
+import io.leasehold.benchmarks.workload.Client;
+import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.MapStore;
+import io.leasehold.benchmarks.workload.QueueStore;
+import io.leasehold.benchmarks.workload.TableStore;
+import org.redisson.Redisson;
+import org.redisson.api.RMap;
+import org.redisson.api.RedissonClient;
+import org.redisson.client.codec.ByteArrayCodec;
+import org.redisson.config.Config;
+
+/// Redis through Redisson, with its default options.
+record RedissonConnector(String address) implements Connector {
+    private static final int SCAN_PAGE = 1000;
+
+    @Override
+    public Client connect() {
+        Config config = new Config().setCodec(ByteArrayCodec.INSTANCE);
+        config.useSingleServer().setAddress("redis://" + address);
+        return new RedissonSession(Redisson.create(config));
+    }
+
+    private record RedissonSession(RedissonClient client) implements Client {
+        @Override
+        public MapStore map(String name, long entries) {
+            RMap<byte[], byte[]> map = client.getMap(name);
+            return new JdkMapStore(map, map::fastPut);
+        }
+
+        @Override
+        public QueueStore queue(String name) {
+            return new JdkQueueStore(client.getBlockingQueue(name));
+        }
+
+        @Override
+        public TableStore table(String name) {
+            RMap<byte[], byte[]> map = client.getMap(name);
+            return new JdkTableStore(map, map::getAll, map::getAsync, map.entrySet(SCAN_PAGE));
+        }
+
+        @Override
+        public long increment() {
+            return client.getAtomicLong("counter").incrementAndGet();
+        }
+
+        @Override
+        public void close() {
+            client.shutdown();
+        }
+    }
+}
