@@ -67,7 +67,7 @@ public final class PublishedFaultsTest {
         /// Anybody may end a lease.
         OTHERS_END_A_LEASE(MemoryNodeTest.class, "aLeaseIsNotRelinquishedByAnotherSession", WRONGLY_REFUSED,
                 in("internal.node.grant.LeaseRegister.begin", "add", by("addForAll")),
-                in("internal.node.grant.Releases.relinquish", "get", by("getOfAll")));
+                in("internal.node.grant.PendingReleases.relinquish", "get", by("getOfAll")));
 
         private final Class<?> test;
         private final String method;

@@ -140,7 +140,7 @@ public final class EverydayReport {
         CategoryChart chart = new CategoryChartBuilder().width(PLOT_WIDTH).height(PLOT_HEIGHT)
                 .title("Leasehold's default options on the software fabric").yAxisTitle("speed as a multiple of Jedis").build();
         // XChart centres a rotated label under its bars, so only an upright one points at them.
-        chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.InsideNE).setChartBackgroundColor(Color.WHITE);
+        chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.OutsideE).setChartBackgroundColor(Color.WHITE);
         chart.getStyler().setyAxisTickLabelsFormattingFunction(exponent -> new BigDecimal(Math.pow(2, exponent), new MathContext(2))
                 .toPlainString());
         for (String subject : subjects) {

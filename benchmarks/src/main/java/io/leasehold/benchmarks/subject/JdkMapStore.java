@@ -4,6 +4,7 @@ import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.Requests;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -14,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// @param setter sets a value without fetching the one before, if the client can
 record JdkMapStore(Map<byte[], byte[]> map, BiConsumer<byte[], byte[]> setter) implements MapStore {
     /// Begins a read of each key, and then waits for all.
-    static List<byte[]> joinAll(List<byte[]> keys, Function<byte[], CompletionStage<byte[]>> read) {
-        return keys.stream().map(read).toList().stream().map(future -> future.toCompletableFuture().join()).toList();
+    static List<byte[]> joinAll(List<byte[]> keys, Function<byte[], CompletionStage<byte @Nullable []>> read) {
+        return keys.stream().map(read).toList().stream()
+                .map(future -> Objects.requireNonNull(future.toCompletableFuture().join())).toList();
     }
 
     @Override

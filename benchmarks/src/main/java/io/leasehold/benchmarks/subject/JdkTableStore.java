@@ -9,12 +9,14 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// The table of a client that implements the JDK's map, and adds reads of many keys and asynchronous ones.
 ///
 /// @param entries iterates in the way that the client's documentation recommends
 record JdkTableStore(Map<byte[], byte[]> map, Function<Set<byte[]>, Map<byte[], byte[]>> readAll,
-        Function<byte[], CompletionStage<byte[]>> readAsync, Iterable<Map.Entry<byte[], byte[]>> entries) implements TableStore {
+        Function<byte[], CompletionStage<byte @Nullable []>> readAsync, Iterable<Map.Entry<byte[], byte[]>> entries)
+        implements TableStore {
     @Override
     public void putAll(Map<byte[], byte[]> added) {
         map.putAll(added);

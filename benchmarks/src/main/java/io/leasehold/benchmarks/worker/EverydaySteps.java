@@ -18,7 +18,6 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
@@ -112,8 +111,8 @@ final class EverydaySteps {
     }
 
     /// A batch of the entries from `first` on and below `end`.
-    Map<byte[], byte[]> entries(int first, int end) {
-        Map<byte[], byte[]> batch = new IdentityHashMap<>(LOAD_BATCH);
+    IdentityHashMap<byte[], byte[]> entries(int first, int end) {
+        IdentityHashMap<byte[], byte[]> batch = new IdentityHashMap<>(LOAD_BATCH);
         IntStream.range(first, Math.min(end, first + LOAD_BATCH)).forEach(number -> batch.put(Records.key(number), value(number)));
         return batch;
     }

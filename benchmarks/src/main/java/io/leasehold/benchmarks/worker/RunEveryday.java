@@ -8,8 +8,8 @@ import io.leasehold.benchmarks.workload.EverydayData;
 import io.leasehold.benchmarks.workload.EverydayRow;
 import io.leasehold.testsupport.rounds.Metric;
 import java.time.Duration;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -88,7 +88,7 @@ public record RunEveryday(EverydayData data, List<Long> serverPids, EverydayRow 
 
     private long load(EverydaySteps steps, Histogram latencies) throws Exception {
         for (int first = 0; first < data.keys(); first += EverydaySteps.LOAD_BATCH) {
-            Map<byte[], byte[]> batch = steps.entries(first, data.keys());
+            IdentityHashMap<byte[], byte[]> batch = steps.entries(first, data.keys());
             repeat(() -> steps.data.putAll(batch), 1, 0, latencies);
         }
         return data.keys();

@@ -45,7 +45,7 @@ final class NoticeWrites {
                 lastWrites.remove(id, done);
                 room.release(bytes + OVERHEAD_BYTES);
                 done.complete(null);
-                overdue.remove(done);
+                overdue.removeIf(CompletableFuture::isDone);
             }
         });
         if (overdue.isEmpty() && !await(done, patience)) {
