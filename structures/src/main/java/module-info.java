@@ -15,6 +15,7 @@ module io.leasehold.structures {
     exports io.leasehold.structures;
     exports io.leasehold.structures.internal.backup to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.client.cluster to io.leasehold.replication;
+    exports io.leasehold.structures.internal.client.map.change to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.engine to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.replicated to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.cache to io.leasehold.replication;
