@@ -43,7 +43,7 @@ final class EverydayCommandTest {
         assertThat(output).containsPattern("connect and first put, TCP: [1-9]").containsPattern("\\nTCP +[0-9][0-9,]*\\n")
                 .contains("geometric mean of the rows, TCP: ");
         for (EverydayRow row : EverydayRow.values()) {
-            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +TCP +[0-9,]+ +[0-9.-]+ ");
+            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +TCP +(0\\.0?)?[1-9]");
         }
     }
 
@@ -56,8 +56,8 @@ final class EverydayCommandTest {
 
         assertThat(run("--rivals", "--links", "SHARED_MEMORY,TCP,LOCAL", "--plot", plot.toString()))
                 .containsPattern("(?s)rows, Lettuce: \\d.*Redisson: \\d.*shapes, Hazelcast: \\d.*phases, Chronicle Map: \\d.*one JVM: \\d")
-                .containsPattern("get, 1 thread +Redis +[1-9][0-9,]* +1.00 .* 1.00\\n")
-                .containsPattern("get, 1 thread +shared memory +[1-9][0-9,]* +[0-9.]+ ");
+                .containsPattern("get, 1 thread +Redis +[1-9][0-9,.]* +1.00 .* 1.00\\n")
+                .containsPattern("get, 1 thread +shared memory +[1-9][0-9,.]* +[0-9.]+ ");
         assertThat(plot).isNotEmptyFile();
     }
 
@@ -75,7 +75,7 @@ final class EverydayCommandTest {
 
         assertThat(output).contains("geometric mean of the rows, TCP, 3 nodes: ");
         for (EverydayRow row : EverydayRow.values()) {
-            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +TCP, 3 nodes +[0-9,]+ +[0-9.-]+ ");
+            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +TCP, 3 nodes +(0\\.0?)?[1-9]");
         }
     }
 

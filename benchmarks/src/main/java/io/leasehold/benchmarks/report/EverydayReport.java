@@ -80,13 +80,17 @@ public final class EverydayReport {
     public List<String> describe(Line line) {
         Cell cell = cellOf(line.workload);
         return results.subjects(cell).stream().map(subject -> String.format(Locale.ROOT,
-                "%-36s %-14s %,10.0f %8.2f %16s %,10.1f %,10.0f %,10.1f %11.2f%s", line.label(), subject,
-                results.median(subject, cell, Metric.RATE), ratio(line, subject, BASELINE),
+                "%-36s %-14s %10s %8.2f %16s %,10.1f %,10.0f %,10.1f %11.2f%s", line.label(), subject,
+                rateText(results.median(subject, cell, Metric.RATE)), ratio(line, subject, BASELINE),
                 advantage(line, subject, BASELINE).map(EverydayReport::bounds).orElse(""), results.median(subject, cell, Metric.P50),
                 results.median(subject, cell, Metric.P99), results.median(subject, cell, Metric.CPU_MICROS),
                 results.median(subject, cell, Metric.ROUND_TRIPS), advantage(line, subject, subject + OF_OTHER_BUILD)
                         .map(ratio -> String.format(Locale.ROOT, "  %.2f times the other build (%s)", ratio.median(), bounds(ratio)))
                         .orElse("")).replace("NaN", "  -")).toList();
+    }
+
+    private static String rateText(double perSecond) {
+        return String.format(Locale.ROOT, perSecond < 100 ? "%.2f" : "%,.0f", perSecond);
     }
 
     private static String bounds(Ratio ratio) {
