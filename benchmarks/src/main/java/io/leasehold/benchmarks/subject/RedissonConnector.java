@@ -35,6 +35,7 @@ record RedissonConnector(String address) implements Connector {
         }
 
         @Override
+        @SuppressWarnings("NullAway") // Redisson does not declare that the future of an absent key has null.
         public TableStore table(String name) {
             RMap<byte[], byte[]> map = client.getMap(name);
             return new JdkTableStore(map, map::getAll, map::getAsync, map.entrySet(SCAN_PAGE));
