@@ -1,6 +1,7 @@
 package io.leasehold.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.ObjectArrays;
@@ -103,6 +104,10 @@ final class EverydayCommandTest {
                 .containsPattern("get, 1 thread +TCP +[1-9].* [0-9.]+ times the other build");
 
         assertThat(archive.resolve("launched")).exists();
+        // The second client has no other library than the archive's.
+        Files.delete(jars.resolve("Leasehold.jar"));
+        assertThatThrownBy(() -> run("--beside", archive.toString(), "--links", "TCP", "--rows", "GET"))
+                .hasMessageContaining("NoClassDefFoundError: io/leasehold/structures/");
     }
 
     private void add(String workload, String subject, double perSecond, double p99Micros) {
