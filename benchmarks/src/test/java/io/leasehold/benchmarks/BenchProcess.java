@@ -12,10 +12,18 @@ final class BenchProcess {
 
     /// Returns its output, and requires it to succeed.
     static String run(String... arguments) throws Exception {
-        Process bench = Jvm.of(Bench.class).shortLived().arguments(arguments).start();
+        return outputOf(Jvm.of(Bench.class).shortLived().arguments(arguments).start(), 0);
+    }
+
+    /// Returns its output and its errors, and requires it to fail.
+    static String fail(String... arguments) throws Exception {
+        return outputOf(Jvm.of(Bench.class).shortLived().arguments(arguments).builder().redirectErrorStream(true).start(), 1);
+    }
+
+    private static String outputOf(Process bench, int status) throws Exception {
         try {
             String output = new String(bench.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(bench.waitFor()).as(output).isZero();
+            assertThat(bench.waitFor()).as(output).isEqualTo(status);
             return output;
         } finally {
             bench.destroyForcibly();

@@ -1,7 +1,6 @@
 package io.leasehold.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.ObjectArrays;
@@ -36,6 +35,14 @@ final class EverydayCommandTest {
             "--warm-up-turns", "0", "--turn-millis", "20", "--cold-seconds", "1", "--rest-seconds", "0"}, more, String.class));
     }
 
+    /// A new JVM on busy cores may finish no operation in its first second. Each other row waits for at least one.
+    private static void assertEachRowHasARate(String output, String subject) {
+        for (EverydayRow row : EverydayRow.values()) {
+            String rate = row == EverydayRow.COLD_MIXED ? "[0-9]" : "(0\\.0?)?[1-9]";
+            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +" + subject + " +" + rate);
+        }
+    }
+
     @Test
     @Tag("long")
     void eachRowIsMeasuredThroughTheRelay() throws Exception {
@@ -43,9 +50,7 @@ final class EverydayCommandTest {
 
         assertThat(output).containsPattern("connect and first put, TCP: [1-9]").containsPattern("\\nTCP +[0-9][0-9,]*\\n")
                 .contains("geometric mean of the rows, TCP: ");
-        for (EverydayRow row : EverydayRow.values()) {
-            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +TCP +(0\\.0?)?[1-9]");
-        }
+        assertEachRowHasARate(output, "TCP");
     }
 
     @Test
@@ -75,9 +80,7 @@ final class EverydayCommandTest {
         String output = run("--nodes", "3");
 
         assertThat(output).contains("geometric mean of the rows, TCP, 3 nodes: ");
-        for (EverydayRow row : EverydayRow.values()) {
-            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +TCP, 3 nodes +(0\\.0?)?[1-9]");
-        }
+        assertEachRowHasARate(output, "TCP, 3 nodes");
     }
 
     /// The launcher of this second build stands in for an archive's, and leaves a trace.
@@ -106,8 +109,8 @@ final class EverydayCommandTest {
         assertThat(archive.resolve("launched")).exists();
         // The second client has no other library than the archive's.
         Files.delete(jars.resolve("Leasehold.jar"));
-        assertThatThrownBy(() -> run("--beside", archive.toString(), "--links", "TCP", "--rows", "GET"))
-                .hasMessageContaining("NoClassDefFoundError: io/leasehold/structures/");
+        assertThat(BenchProcess.fail("everyday", "--beside", archive.toString(), "--links", "TCP", "--cold-seconds", "0"))
+                .contains("NoClassDefFoundError: io/leasehold/structures/");
     }
 
     private void add(String workload, String subject, double perSecond, double p99Micros) {
