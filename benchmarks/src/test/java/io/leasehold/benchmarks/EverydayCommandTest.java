@@ -39,7 +39,7 @@ final class EverydayCommandTest {
     private static void assertEachRowHasARate(String output, String subject) {
         for (EverydayRow row : EverydayRow.values()) {
             String rate = row == EverydayRow.COLD_MIXED ? "[0-9]" : "(0\\.0?)?[1-9]";
-            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +" + subject + " +" + rate);
+            assertThat(output).containsPattern(Pattern.quote(row.label) + "(: p50)? +" + subject + " +" + rate + "[0-9,.]* +[0-9.-]+ ");
         }
     }
 
