@@ -14,6 +14,7 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.ConnectionState;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapEvent;
 import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteHashMap;
@@ -46,18 +47,20 @@ final class BusyApplication {
     static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int CALLERS = 8;
 
-    enum Scenario { HOLD, LOSE, SERVE }
+    enum Scenario { HOLD, LOSE, SERVE, WORK }
 
     private BusyApplication() {
     }
 
-    /// Takes a scenario, and the addresses of a durable and a volatile node; to serve, a directory and the addresses of the members.
+    /// Takes a scenario, and the addresses of a durable and a volatile node; to serve, a directory and the addresses of the members;
+    /// to work, the address of a volatile node.
     public static void main(String[] words) {
         try {
             switch (Scenario.valueOf(words[0])) {
                 case HOLD -> hold(connect(words[1]), connect(words[2]));
                 case LOSE -> lose(words[1], words[2]);
                 case SERVE -> serve(Path.of(words[1]), List.of(words).subList(2, words.length));
+                case WORK -> work(words[1]);
             }
             IO.println("done");
         } catch (Exception | AssertionError e) {
@@ -186,6 +189,33 @@ final class BusyApplication {
         assertThat(List.of(states.take(), states.take(), states.take()))
                 .containsExactly(ConnectionState.CONNECTED, ConnectionState.DISCONNECTED, ConnectionState.NODE_RESTARTED);
         locked(single, "next").unlock();
+    }
+
+    private static void work(String node) throws InterruptedException {
+        occupyAll();
+        Leasehold client = connect(node);
+        RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).open();
+        RemoteCache<Integer, String> cache = client.cache("cache", Codec.INT, Codec.UTF_8).maximumSize(100)
+                .refreshAfterWrite(Duration.ofMillis(1)).open();
+        RemoteHashMap<Integer, Integer> expiring = client.map("expiring", Codec.INT, Codec.INT).path(AccessPath.ONE_SIDED).events().open();
+        CompletableFuture<Void> expired = new CompletableFuture<>();
+        expiring.listen(event -> {
+            if (event.type().equals(MapEvent.EXPIRED)) {
+                expired.complete(null);
+            }
+        }, () -> { });
+        expiring.put(0, 0, Duration.ofMillis(1));
+        cache.put(0, "old");
+        CompletableFuture<?> merged = CompletableFuture.allOf(IntStream.range(0, HOLDS)
+                .mapToObj(i -> map.async().merge(i % CALLERS, 1, Integer::sum)).toArray(CompletableFuture<?>[]::new));
+
+        Duration soon = PATIENCE.dividedBy(4);
+        Await.until(soon, "the merges end", merged::isDone);
+        Await.until(soon, "the entry is refreshed", () -> "new".equals(cache.get(0, _ -> "new")));
+        Await.until(soon, "the entry expires", expired::isDone);
+        assertThat(map.mappingCount()).isEqualTo(CALLERS);
+        assertThat(map.values().stream().mapToInt(Integer::intValue).sum()).isEqualTo(HOLDS);
+        client.close();
     }
 
     static NodeOptions at(String address, int number) {

@@ -108,6 +108,13 @@ final class BusyApplicationTest {
         proceed(application, "done");
     }
 
+    @Test
+    void itsAsynchronousAndBackgroundWorkNeedsNoCarrier() throws Exception {
+        closing(MemoryNode.start(at(node, 0)));
+
+        proceed(startBusy(Scenario.WORK, node), "done");
+    }
+
     private static long activeMembers(Leasehold client) {
         try {
             return client.members().list().stream().filter(one -> one.state() == Members.State.ACTIVE).count();

@@ -41,7 +41,8 @@ record Replicas(int node, List<Members.Replica> all, String failure, long roomBy
             Members members = durable.get(look.address());
             NodeReport report = look.report();
             if (members != null && report != null) {
-                asked.put(look.address(), CompletableFuture.supplyAsync(() -> ask(members, report.node()), Thread::startVirtualThread));
+                asked.put(look.address(),
+                        CompletableFuture.supplyAsync(() -> ask(members, report.node()), Thread.ofPlatform().daemon()::start));
             }
         }
         Map<String, Replicas> found = new LinkedHashMap<>();

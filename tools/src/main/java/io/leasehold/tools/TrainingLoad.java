@@ -63,7 +63,7 @@ final class TrainingLoad {
 
     private static void repeat(int threads, int count, IntConsumer operation) throws InterruptedException {
         AtomicInteger left = new AtomicInteger(count);
-        try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService callers = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory())) {
             for (int thread = 0; thread < threads; thread++) {
                 callers.execute(() -> {
                     for (int i = left.getAndDecrement(); i > 0; i = left.getAndDecrement()) {

@@ -131,7 +131,7 @@ final class Watch implements AutoCloseable {
     ///
     /// @param probes how often to try each kind of operation, 0 for not at all
     List<Look> look(int probes) throws InterruptedException {
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory())) {
             List<Future<Look>> looks = threads.invokeAll(nodes.stream()
                     .<Callable<Look>>map(node -> () -> node.look(probes)).toList());
             return looks.stream().map(Future::resultNow).toList();

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.integration.internal.CacheKeys;
 import io.leasehold.integration.internal.FailSafeCaches;
 import io.leasehold.integration.internal.ObjectValues;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.Leasehold;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.security.SecureRandom;
@@ -47,7 +48,7 @@ import org.springframework.util.ClassUtils;
 @Import(SessionsConfiguration.class)
 @EnableConfigurationProperties({LeaseholdProperties.class, CacheSettings.class, SessionSettings.class})
 public final class LeaseholdAutoConfiguration {
-    static final Executor BACKGROUND = task -> Thread.ofVirtual().name("leasehold-spring").start(task);
+    static final Executor BACKGROUND = Threads.task("leasehold-spring")::start;
 
     private static final String TRANSACTIONS = "org.springframework.transaction.TransactionManager";
 

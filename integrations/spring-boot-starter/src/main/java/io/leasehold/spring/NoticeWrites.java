@@ -1,6 +1,7 @@
 package io.leasehold.spring;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +38,7 @@ final class NoticeWrites {
         }
         CompletableFuture<?> done = new CompletableFuture<>();
         CompletableFuture<?> previous = lastWrites.put(id, done);
-        Thread.ofVirtual().name("leasehold-session-notice").start(() -> {
+        Threads.task("leasehold-session-notice").start(() -> {
             try {
                 Optional.ofNullable(previous).ifPresent(CompletableFuture::join);
                 write.run();

@@ -56,7 +56,7 @@ public final class MonitorServer implements NodeMonitor {
     private final MultiGauge limits;
     /// Keeps its value while the node does not respond.
     private final AtomicLong calls = new AtomicLong();
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Map<MultiGauge, ToLongFunction<Members.Replica>> replicaGauges = new LinkedHashMap<>();
 

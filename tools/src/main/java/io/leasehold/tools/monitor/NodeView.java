@@ -147,7 +147,7 @@ final class NodeView implements AutoCloseable {
         lastAwaited = clock.instant();
         CompletableFuture<Result<SizedStructure>> asked = listing != null ? listing : CompletableFuture.supplyAsync(
                 () -> Result.of(() -> SizedStructure.of(client, client.list().stream().limit(STRUCTURES_MAX).toList())),
-                        Thread::startVirtualThread);
+                        Thread.ofPlatform().daemon()::start);
         listing = null;
         try {
             return Uninterruptibles.getUninterruptibly(asked, LIST_WAIT);
@@ -178,7 +178,7 @@ final class NodeView implements AutoCloseable {
 
     private Map<Integer, Members.Health> askHealths() {
         Map<Integer, Members.Health> found = new ConcurrentHashMap<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory())) {
             members().items.stream().filter(Members.Member::isResponding).forEach(member -> threads.execute(
                     () -> askHealth(member.node()).items.forEach(said -> found.put(member.node(), said))));
         }

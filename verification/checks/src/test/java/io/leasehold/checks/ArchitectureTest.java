@@ -202,6 +202,19 @@ final class ArchitectureTest {
                 .filteredOn(user -> !user.startsWith("tools.")).containsExactly("rdma.internal.shared.Threads");
     }
 
+    /// The JDK can hang while virtual threads load classes, so a process that has none must not get them from the library.
+    @Test
+    void onlyAFullPoolAndTheWatchOfAConnectionStartVirtualThreads() {
+        Set<String> starting = Set.of("ofVirtual", "startVirtualThread", "newVirtualThreadPerTaskExecutor", "virtual");
+        JavaClasses integrations = new ClassFileImporter().importPaths(Stream.of("support", "spring-boot-starter", "hibernate")
+                .map(module -> Project.ROOT.resolve("integrations/" + module + "/target/classes")).toList());
+        assertThat(integrations).anyMatch(type -> isIn(type, "io.leasehold.spring"));
+
+        assertThat(Stream.concat(CLASSES.stream(), integrations.stream()).filter(type -> !isIn(type, TESTKIT))
+                .filter(type -> type.getAccessesFromSelf().stream().anyMatch(access -> starting.contains(access.getName())))
+                .map(JavaClass::getSimpleName)).containsExactlyInAnyOrder("Threads", "Workers", "DeviceThreads");
+    }
+
     /// A static clock is no more injected than the system's. The providers stand in for hardware, and have theirs. In `lease` the terms
     /// follow the clock of the options, which a test may stop, so these classes bound their waits by the real one. The list only shrinks.
     @Test

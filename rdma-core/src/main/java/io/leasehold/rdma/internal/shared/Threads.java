@@ -7,9 +7,8 @@ import java.util.function.Supplier;
 
 /// The one place where the library creates threads. Each has a name that begins with `leasehold-`.
 ///
-/// The JDK does not preempt virtual threads, so the application's can occupy all carriers indefinitely. Jobs that renew a lease or restore
-/// a connection, or report its loss, therefore run on [Workers]. Each kind of job has its own pool, so that no job waits behind a slower
-/// kind.
+/// The JDK does not preempt virtual threads, so the application's can occupy all carriers indefinitely. It can also hang while virtual
+/// threads load classes. Jobs therefore run on [Workers]. Each kind of job has its own pool, so that no job waits behind a slower kind.
 public final class Threads {
     /// The most platform threads of one kind.
     public static final int WORKERS_MAX = 64;
@@ -18,6 +17,8 @@ public final class Threads {
     private static final Workers WAITERS = Workers.overflowing(WORKERS_MAX, true);
     private static final Workers LISTENERS = Workers.overflowing(WORKERS_MAX, true);
     private static final Workers CALLBACKS = Workers.overflowing(WORKERS_MAX, false);
+    private static final Workers CHORES = Workers.overflowing(WORKERS_MAX, false);
+    private static final Workers TASKS = Workers.overflowing(WORKERS_MAX, false);
     /// Each connection has one such job at most.
     private static final Workers READERS = Workers.overflowing(Integer.MAX_VALUE, true);
     private static final ThreadLocal<Boolean> IS_VITAL = ThreadLocal.withInitial(() -> false);
@@ -30,7 +31,7 @@ public final class Threads {
     private Threads() {
     }
 
-    /// For work that may wait for the application's own virtual threads.
+    /// Only for the jobs of a full pool, and for waiting until a connection ends.
     public static Thread.Builder.OfVirtual virtual(String name) {
         return Thread.ofVirtual().name(name);
     }
@@ -63,6 +64,16 @@ public final class Threads {
     /// For the application's callbacks, which may block for any time.
     public static Starter callback(String name) {
         return job -> CALLBACKS.start(name, job);
+    }
+
+    /// For a handle's housekeeping, on which no lease depends.
+    public static Starter chore(String name) {
+        return job -> CHORES.start(name, job);
+    }
+
+    /// For operations that the application has asked for, which may run its functions and the stages of its futures.
+    public static Starter task(String name) {
+        return job -> TASKS.start(name, job);
     }
 
     public static Timer timer(String name) {

@@ -16,6 +16,7 @@ public final class AsyncWorkers {
     // The monitor of `work` guards these.
     private final Queue<Job> queued = new ArrayDeque<>();
     private int running;
+    private boolean hasStandby;
 
     /// One or more accepted operations.
     public interface Job {
@@ -64,11 +65,43 @@ public final class AsyncWorkers {
 
     /// The caller has the monitor.
     public void start(Job job) {
-        if (running == THREADS_MAX) {
-            queued.add(job);
-        } else {
+        queued.add(job);
+        callStandby();
+    }
+
+    /// Makes sure that a thread is on its way to the next job, since each thread that is here may block in the caller's code. One is
+    /// enough, as it calls the next, and so not every job has to wake a thread.
+    private void callStandby() {
+        if (!hasStandby && hasReadyJob()) {
+            hasStandby = true;
+            Completions.THREADS.start(this::takeOver);
+        }
+    }
+
+    private boolean hasReadyJob() {
+        return running < THREADS_MAX && !queued.isEmpty();
+    }
+
+    private void takeOver() {
+        for (Job job = take(true); job != null; job = take(false)) {
+            run(job);
+            // An interrupt was meant for that job or its callbacks.
+            boolean _ = Thread.interrupted();
+        }
+    }
+
+    private @Nullable Job take(boolean isStandby) {
+        synchronized (work) {
+            if (isStandby) {
+                hasStandby = false;
+            }
+            if (!hasReadyJob()) {
+                return null;
+            }
             running++;
-            Completions.THREADS.newThread(() -> run(job)).start();
+            Job job = queued.remove();
+            callStandby();
+            return job;
         }
     }
 
@@ -77,11 +110,8 @@ public final class AsyncWorkers {
         Completions completions = work.newCompletions();
         synchronized (work) {
             running--;
-            Job next = queued.poll();
-            if (next != null) {
-                start(next);
-            }
             job.end(completions);
+            callStandby();
         }
         completions.run();
     }

@@ -3,7 +3,6 @@ package io.leasehold.structures.internal.client.async;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -11,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// A callback may block. So before a thread completes a future, it makes sure that another is about to start, which takes over the rest.
 public final class Completions {
-    static final ThreadFactory THREADS = Threads.virtual("leasehold-async").factory();
+    static final Threads.Starter THREADS = Threads.task("leasehold-async");
 
     private static final System.Logger LOG = System.getLogger(Completions.class.getName());
 
@@ -38,7 +37,7 @@ public final class Completions {
     /// Completes them in the background.
     public void start() {
         if (!ended.isEmpty()) {
-            THREADS.newThread(this::run).start();
+            THREADS.start(this::run);
         }
     }
 
@@ -47,7 +46,7 @@ public final class Completions {
         int count = 0;
         for (int i = next.getAndIncrement(); i < ended.size(); i = next.getAndIncrement()) {
             if (i + 1 < ended.size() && !hasStandby.get() && hasStandby.compareAndSet(false, true)) {
-                THREADS.newThread(this::takeOver).start();
+                THREADS.start(this::takeOver);
             }
             complete(ended.get(i));
             count++;

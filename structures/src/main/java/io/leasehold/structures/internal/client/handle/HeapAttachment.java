@@ -127,7 +127,7 @@ final class HeapAttachment<E extends Engine<E>> {
     }
 
     private void closeInBackground() {
-        Threads.virtual("leasehold-detach").start(this::close);
+        Threads.chore("leasehold-detach").start(this::close);
     }
 
     private void close() {

@@ -59,7 +59,7 @@ final class Sweeps<E extends Engine<E>> {
 
     private void startInBackground() {
         if (engines != null && origin.pacing.clock().getAsLong() - notBeforeNanos >= 0 && isStarted.compareAndSet(false, true)) {
-            Threads.virtual("leasehold-sweep-" + name).start(() -> {
+            Threads.chore("leasehold-sweep-" + name).start(() -> {
                 sweeping.lock();
                 try {
                     sweep(false);

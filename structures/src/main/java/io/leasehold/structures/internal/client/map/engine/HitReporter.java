@@ -104,7 +104,7 @@ final class HitReporter<K, V> {
 
     private void sendSoon() {
         if (idle.get() <= 0) {
-            Threads.virtual("leasehold-hits").start(this::send);
+            Threads.chore("leasehold-hits").start(this::send);
         } else if (isStarting.compareAndSet(false, true)) {
             KEEPERS.start(this::send);
         }

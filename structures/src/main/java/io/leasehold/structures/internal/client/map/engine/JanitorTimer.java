@@ -63,7 +63,7 @@ public final class JanitorTimer<K, V> implements AutoCloseable {
     private void tick() {
         Handle<MapEngine<K, V>> handle = calls.handle();
         if (!handle.equals(gone) && schedule.tick(context())) {
-            Threads.virtual("leasehold-janitor-" + context().name()).start(() -> work(handle));
+            Threads.chore("leasehold-janitor-" + context().name()).start(() -> work(handle));
         } else {
             tickLater();
         }

@@ -92,7 +92,7 @@ final class CacheCalls<K, V> {
     private @Nullable LeaseException outageOf(int partition) {
         Outage outage = outages.get(partition);
         if (outage != null && outage.probing.tryAcquire()) {
-            Threads.virtual("leasehold-probe").start(() -> probe(partition, outage));
+            Threads.chore("leasehold-probe").start(() -> probe(partition, outage));
         }
         return outage == null ? null : outage.cause;
     }

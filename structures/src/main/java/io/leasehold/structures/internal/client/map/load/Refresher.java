@@ -45,7 +45,7 @@ final class Refresher<K, V> {
         Long due = dueNanos.getIfPresent(hash);
         if ((due == null || calls.pacing.clock().getAsLong() - due >= 0) && running.tryAcquire()) {
             postpone(hash, Math.min(afterNanos, RETRY_NANOS));
-            Threads.virtual("leasehold-refresh").start(() -> {
+            Threads.task("leasehold-refresh").start(() -> {
                 try {
                     refresh(bytes, hash, load.get());
                 } catch (RuntimeException e) {

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 /// Implements a map of an unreplicated cluster, whose keys are divided among ordinary maps that each lie on one node. Thread-safe.
 public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     private static final System.Logger LOG = System.getLogger(PartitionedMap.class.getName());
-    private static final Executor THREADS = task -> Threads.virtual("leasehold-batch").start(task);
+    private static final Executor THREADS = Threads.task("leasehold-batch")::start;
 
     private final PartitionTable table;
     private final MapCodecs<K, V> codecs;
@@ -187,7 +187,7 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
             // A handle that the program has dropped must not live on through its timer.
             WeakReference<PartitionedMap<K, V>> self = new WeakReference<>(this);
             Future<?> _ = HandleTimer.after(options.janitorPause().toNanos(), () -> Optional.ofNullable(self.get())
-                    .ifPresent(map -> Threads.virtual("leasehold-janitor").start(() -> map.visit(index))));
+                    .ifPresent(map -> Threads.chore("leasehold-janitor").start(() -> map.visit(index))));
         }
     }
 

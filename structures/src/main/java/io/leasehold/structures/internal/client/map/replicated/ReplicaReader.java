@@ -291,7 +291,7 @@ public final class ReplicaReader {
         view = isClosed ? null : next;
         if (dropped != null && (isClosed || next == null || !next.table.equals(dropped.table))) {
             // Its node may be silent.
-            Threads.virtual("leasehold-detach").start(dropped.table::close);
+            Threads.chore("leasehold-detach").start(dropped.table::close);
         }
     }
 
