@@ -4,13 +4,11 @@ import com.google.common.base.Preconditions;
 import io.leasehold.integration.internal.CacheKeys;
 import io.leasehold.integration.internal.FailSafeCaches;
 import io.leasehold.integration.internal.ObjectValues;
-import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.Leasehold;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
@@ -48,8 +46,6 @@ import org.springframework.util.ClassUtils;
 @Import(SessionsConfiguration.class)
 @EnableConfigurationProperties({LeaseholdProperties.class, CacheSettings.class, SessionSettings.class})
 public final class LeaseholdAutoConfiguration {
-    static final Executor BACKGROUND = Threads.task("leasehold-spring")::start;
-
     private static final String TRANSACTIONS = "org.springframework.transaction.TransactionManager";
 
     LeaseholdAutoConfiguration() {
@@ -88,7 +84,7 @@ public final class LeaseholdAutoConfiguration {
                 "leasehold.cache.transaction-aware needs spring-tx");
         SpringCaches caches = new SpringCaches(stores, new CacheKeys(new SecureRandom()::nextLong),
                 valuesOf(stores, "leaseholdCacheSerializer", context),
-                settings.transactionAware() ? new TransactionCommits() : Commits.AT_ONCE, BACKGROUND);
+                settings.transactionAware() ? new TransactionCommits() : Commits.AT_ONCE, Background::start);
         Binder.get(context.getEnvironment()).bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .ifBound(names -> names.forEach(caches::getCache));
         return caches;
@@ -101,7 +97,7 @@ public final class LeaseholdAutoConfiguration {
     }
 
     private static NodeHealth healthOf(Leasehold client, FailSafeCaches caches, CacheSettings settings) {
-        return new NodeHealth(client, caches, settings.timeout().multipliedBy(3), BACKGROUND);
+        return new NodeHealth(client, caches, settings.timeout().multipliedBy(3), Background::start);
     }
 
     @Configuration(proxyBeanMethods = false)

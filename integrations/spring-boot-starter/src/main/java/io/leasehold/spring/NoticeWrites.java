@@ -1,7 +1,6 @@
 package io.leasehold.spring;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +37,7 @@ final class NoticeWrites {
         }
         CompletableFuture<?> done = new CompletableFuture<>();
         CompletableFuture<?> previous = lastWrites.put(id, done);
-        Threads.task("leasehold-session-notice").start(() -> {
+        Background.start(() -> {
             try {
                 Optional.ofNullable(previous).ifPresent(CompletableFuture::join);
                 write.run();

@@ -98,7 +98,7 @@ final class SessionsConfiguration {
 
         @Bean
         ReactiveSessions reactiveSessionRepository(SharedSessions sessions) {
-            return new ReactiveSessions(sessions, LeaseholdAutoConfiguration.BACKGROUND);
+            return new ReactiveSessions(sessions, Background::start);
         }
 
         @Bean

@@ -4,7 +4,6 @@ import com.google.common.base.Preconditions;
 import com.google.common.collect.Iterables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
-import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.CacheBuilder;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.RemoteCache;
@@ -283,8 +282,7 @@ public final class FailSafeCache implements AutoCloseable {
     }
 
     private static void inParallel(List<Integer> parts, IntConsumer step) {
-        List<Thread> others = parts.stream().skip(1).map(part -> Threads.daemon("leasehold-cache-recovery").start(() -> step.accept(part)))
-                .toList();
+        List<Thread> others = parts.stream().skip(1).map(part -> Thread.ofPlatform().daemon().start(() -> step.accept(part))).toList();
         parts.stream().limit(1).forEach(step::accept);
         others.forEach(Uninterruptibles::joinUninterruptibly);
     }
