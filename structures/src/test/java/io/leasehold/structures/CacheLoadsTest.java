@@ -204,4 +204,22 @@ final class CacheLoadsTest {
         assertThat(cache.get(2)).isNull();
         assertThat(loaded).containsExactlyInAnyOrder(1, 2, 3);
     }
+
+    @Test
+    void aRefreshInheritsFromTheThreadThatHasReadTheEntry() {
+        ThreadLocal<String> tenant = new InheritableThreadLocal<>();
+        var cache = texts().refreshAfterWrite(Duration.ofMinutes(1)).open();
+        Map<Integer, String> tenants = Map.of(1, "north", 2, "south", 3, "west");
+        tenants.keySet().forEach(key -> cache.put(key, "old"));
+        skippedNanos.addAndGet(Duration.ofMinutes(2).toNanos());
+
+        tenants.forEach((key, name) -> {
+            tenant.set(name);
+            assertThat(cache.get(key, _ -> String.valueOf(tenant.get()))).isEqualTo("old");
+            tenant.remove();
+        });
+
+        Await.until(LONG, "all are refreshed", () -> !cache.asMap().containsValue("old"));
+        assertThat(cache.asMap()).containsExactlyInAnyOrderEntriesOf(tenants);
+    }
 }

@@ -125,7 +125,7 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void loadAll(Set<? extends K> wanted, boolean replaces, @Nullable CompletionListener completion) {
         Map<K, byte[]> encoded = beginAll(wanted);
-        Threads.task("leasehold-jcache-load").start(() -> {
+        Threads.loader("leasehold-jcache-load").start(() -> {
             try {
                 Conventions.run(() -> lookups.loadAll(encoded, replaces));
             } catch (RuntimeException | Error e) {

@@ -46,6 +46,7 @@ import javax.cache.expiry.CreatedExpiryPolicy;
 import javax.cache.integration.CacheLoader;
 import javax.cache.integration.CacheWriter;
 import javax.cache.integration.CacheWriterException;
+import javax.cache.integration.CompletionListenerFuture;
 import javax.cache.processor.MutableEntry;
 import javax.cache.spi.CachingProvider;
 import javax.management.MBeanServer;
@@ -169,6 +170,25 @@ final class ProviderTest {
                 .setExpiryPolicyFactory(CreatedExpiryPolicy.factoryOf(HOUR)));
         assertThat(cache.get("four")).isEqualTo(4);
         assertThat(lifeIn(open("loaded"))).isBetween(Duration.ofMinutes(50), Duration.ofMinutes(61));
+    }
+
+    @Test
+    void aBulkLoadInheritsFromItsCaller() throws Exception {
+        ThreadLocal<Long> tenant = new InheritableThreadLocal<>();
+        Cache<String, Long> cache = here.createCache("tenants", counts().setCacheLoaderFactory(() -> new Database() {
+            @Override
+            public Long load(String key) {
+                return tenant.get();
+            }
+        }));
+        for (long number = 0; number < 3; number++) {
+            CompletionListenerFuture loaded = new CompletionListenerFuture();
+            tenant.set(number);
+            cache.loadAll(Set.of("key"), true, loaded);
+            tenant.remove();
+            loaded.get();
+            assertThat(cache.get("key")).isEqualTo(number);
+        }
     }
 
     @Test

@@ -91,7 +91,7 @@ final class CacheableCall implements Cache {
     @Override
     public CompletableFuture<?> retrieve(Object key) {
         isAsynchronous = true;
-        return CompletableFuture.<@Nullable ValueWrapper>supplyAsync(() -> get(key), cache.background);
+        return cache.retrievals.lookUp(() -> get(key));
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.leasehold.structures.RemoteCache.Reservation;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -27,6 +26,7 @@ final class SpringCache implements Cache {
 
     final FailSafeCache store;
     final Executor background;
+    final Retrievals retrievals;
     final LongAdder hits = new LongAdder();
     final LongAdder misses = new LongAdder();
     final LongAdder puts = new LongAdder();
@@ -42,6 +42,7 @@ final class SpringCache implements Cache {
         this.codec = codec;
         this.commits = commits;
         this.background = background;
+        retrievals = new Retrievals(background);
     }
 
     @Override
@@ -135,7 +136,14 @@ final class SpringCache implements Cache {
     public <T> @Nullable T get(Object key, Callable<T> loader) {
         EntryKey stored = keyOf(key);
         ValueWrapper found = lookUp(stored);
-        RemoteCache<String, byte[]> entries = found == null && stored != null ? store.loading(stored.text()) : null;
+        return found != null ? (T) found.get() : load(key, stored, loader);
+    }
+
+    /// Follows a miss.
+    @SuppressWarnings("unchecked") // A loader of this key has returned it.
+    private <T> @Nullable T load(Object key, @Nullable EntryKey stored, Callable<T> loader) {
+        ValueWrapper found = null;
+        RemoteCache<String, byte[]> entries = stored != null ? store.loading(stored.text()) : null;
         if (entries != null && stored != null) {
             // A loader waits for a reservation, which may be that of its own caller or transaction.
             openMisses.close(stored);
@@ -167,24 +175,14 @@ final class SpringCache implements Cache {
 
     @Override
     public CompletableFuture<?> retrieve(Object key) {
-        return CompletableFuture.<@Nullable ValueWrapper>supplyAsync(() -> get(key), background);
+        return retrievals.lookUp(() -> get(key));
     }
 
     @Override
+    @SuppressWarnings("unchecked") // A loader of this key has returned it.
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        background.execute(() -> {
-            try {
-                result.complete(get(key, () -> loader.get().get()));
-            } catch (RuntimeException | Error e) {
-                Throwable cause = e;
-                while ((cause instanceof ValueRetrievalException || cause instanceof ExecutionException) && cause.getCause() != null) {
-                    cause = cause.getCause();
-                }
-                result.completeExceptionally(cause);
-            }
-        });
-        return result;
+        return (CompletableFuture<T>) retrievals.start(() -> get(key), ValueWrapper::get,
+                () -> load(key, keyOf(key), () -> loader.get().get()));
     }
 
     @Override

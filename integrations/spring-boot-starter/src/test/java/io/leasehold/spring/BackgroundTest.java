@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,6 +23,28 @@ final class BackgroundTest {
             Uninterruptibles.awaitUninterruptibly(begun);
             return Thread.currentThread();
         }, Background::start)).toList();
+
+        assertThat(threads).map(CompletableFuture::join).filteredOn(thread -> !thread.isVirtual())
+                .hasSizeBetween(1, Background.THREADS_MAX);
+    }
+
+    @Test
+    void loadersInheritFromWhoeverHasPreparedThem_alsoBeyondTheBound() {
+        int jobs = 3 * Background.THREADS_MAX;
+        ThreadLocal<Integer> tenant = new InheritableThreadLocal<>();
+        CountDownLatch begun = new CountDownLatch(jobs);
+
+        List<CompletableFuture<Thread>> threads = IntStream.range(0, jobs).mapToObj(number -> {
+            tenant.set(number);
+            Executor loader = Background.loader();
+            tenant.remove();
+            return CompletableFuture.supplyAsync(() -> {
+                begun.countDown();
+                Uninterruptibles.awaitUninterruptibly(begun);
+                assertThat(tenant.get()).isEqualTo(number);
+                return Thread.currentThread();
+            }, loader);
+        }).toList();
 
         assertThat(threads).map(CompletableFuture::join).filteredOn(thread -> !thread.isVirtual())
                 .hasSizeBetween(1, Background.THREADS_MAX);

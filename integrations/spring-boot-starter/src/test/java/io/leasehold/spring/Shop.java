@@ -50,6 +50,16 @@ class Shop {
             return CompletableFuture.supplyAsync(result);
         }
 
+        @Cacheable(cacheNames = {"books", "things"}, key = "#key")
+        public CompletableFuture<Object> completed(Object key, Supplier<Object> result) {
+            return CompletableFuture.completedFuture(result.get());
+        }
+
+        @Cacheable(cacheNames = "books", key = "#key", sync = true)
+        public CompletableFuture<Object> completedOnce(Object key, Supplier<Object> result) {
+            return CompletableFuture.completedFuture(result.get());
+        }
+
         @Cacheable(cacheNames = "books", key = "#key", unless = "true")
         public Object never(Object key) {
             return key;

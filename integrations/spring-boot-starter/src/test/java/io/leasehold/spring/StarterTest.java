@@ -67,6 +67,7 @@ class StarterTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final NodeOptions NODE = NodeOptions.ofMemory(64 << 20);
     private static final Supplier<Object> FRESH = StarterTest::freshBook;
+    private static final ThreadLocal<Object> TENANT = new InheritableThreadLocal<>();
     private static final ApplicationContextRunner SHOP = new ApplicationContextRunner().withUserConfiguration(Shop.class)
             .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class, CacheAutoConfiguration.class,
                     SslAutoConfiguration.class)).withPropertyValues("leasehold.cache.timeout=30s");
@@ -99,6 +100,16 @@ class StarterTest {
             assertThat(methodsOf(a).get(method).apply(key.get(), () -> values.get(i))).isEqualTo(values.get(i));
             assertThat(methodsOf(b).get(method).apply(key.get(), FRESH)).isEqualTo(values.get(i));
         })));
+    }
+
+    @Test
+    void aMethodThatReturnsAFutureInheritsFromItsCaller() {
+        inTwo((a, _) -> IntStream.range(0, 20).forEach(number -> {
+            TENANT.set(number);
+            CompletableFuture<Object> result = number % 2 == 0 ? a.completed(number, TENANT::get) : a.completedOnce(number, TENANT::get);
+            TENANT.remove();
+            assertThat(result).succeedsWithin(LONG).isEqualTo(number);
+        }));
     }
 
     @Test

@@ -19,6 +19,8 @@ public final class Threads {
     private static final Workers CALLBACKS = Workers.overflowing(WORKERS_MAX, false);
     private static final Workers CHORES = Workers.overflowing(WORKERS_MAX, false);
     private static final Workers TASKS = Workers.overflowing(WORKERS_MAX, false);
+    private static final Workers SENDERS = Workers.overflowing(WORKERS_MAX, false);
+    private static final Workers LOADERS = Workers.overflowing(WORKERS_MAX, false);
     /// Each connection has one such job at most.
     private static final Workers READERS = Workers.overflowing(Integer.MAX_VALUE, true);
     private static final ThreadLocal<Boolean> IS_VITAL = ThreadLocal.withInitial(() -> false);
@@ -74,6 +76,17 @@ public final class Threads {
     /// For operations that the application has asked for, which may run its functions and the stages of its futures.
     public static Starter task(String name) {
         return job -> TASKS.start(name, job);
+    }
+
+    /// For the jobs that send a handle's asynchronous operations, and must not wait behind the application's functions.
+    public static Starter sender(String name) {
+        return job -> SENDERS.start(name, job);
+    }
+
+    /// For one job that runs the application's loader, which may read its tenant or user from an [InheritableThreadLocal]. The job inherits
+    /// from the thread that calls this method, whichever thread starts it.
+    public static Starter loader(String name) {
+        return LOADERS.inheriting(name);
     }
 
     public static Timer timer(String name) {

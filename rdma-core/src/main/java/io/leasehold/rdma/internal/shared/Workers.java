@@ -2,6 +2,7 @@ package io.leasehold.rdma.internal.shared;
 
 import java.util.Deque;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
@@ -57,6 +58,29 @@ public final class Workers {
         jobs.add(new Job(name, task, Thread.currentThread().getContextClassLoader()));
         if (!summon() && overflows) {
             Threads.virtual(IDLE_NAME).start(this::runNext);
+        }
+    }
+
+    /// Returns a starter for one job, which gets a new thread instead of a pooled one. The thread inherits the caller's inheritable
+    /// thread-local values as they are now, and costs little if it never starts. Beyond the bound, it passes the job to a virtual thread.
+    public Threads.Starter inheriting(String name) {
+        CompletableFuture<Runnable> job = new CompletableFuture<>();
+        Thread thread = Threads.daemon(name).unstarted(() -> runWithinBound(name, job.join()));
+        return task -> {
+            job.complete(task);
+            thread.start();
+        };
+    }
+
+    private void runWithinBound(String name, Runnable task) {
+        if (!unstarted.tryAcquire()) {
+            Threads.virtual(name).start(task);
+            return;
+        }
+        try {
+            task.run();
+        } finally {
+            unstarted.release();
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.rdma.internal.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +30,29 @@ final class WorkersTest {
         }
         all.awaitAdvanceInterruptibly(0);
         assertThat(used).hasSize(JOBS).filteredOn(thread -> !thread.isVirtual()).hasSizeLessThanOrEqualTo(THREADS);
+    }
+
+    @Test
+    void jobsInheritFromWhoeverHasPreparedThem_alsoBeyondTheBound() throws Exception {
+        Workers workers = Workers.overflowing(THREADS, false);
+        ThreadLocal<Integer> tenant = new InheritableThreadLocal<>();
+        Map<Integer, Integer> seen = new ConcurrentHashMap<>();
+        Phaser all = new Phaser(JOBS);
+        for (int job = 0; job < JOBS; job++) {
+            int number = job;
+            tenant.set(number);
+            Threads.Starter starter = workers.inheriting("job");
+            tenant.set(-1);
+            starter.start(() -> {
+                used.add(Thread.currentThread());
+                seen.put(number, tenant.get());
+                all.arriveAndAwaitAdvance();
+            });
+        }
+        tenant.remove();
+        all.awaitAdvanceInterruptibly(0);
+        assertThat(seen).hasSize(JOBS).allSatisfy((number, inherited) -> assertThat(inherited).isEqualTo(number));
+        assertThat(used).filteredOn(thread -> !thread.isVirtual()).hasSize(THREADS);
     }
 
     @Test

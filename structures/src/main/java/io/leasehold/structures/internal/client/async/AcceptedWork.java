@@ -3,7 +3,6 @@ package io.leasehold.structures.internal.client.async;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -37,7 +36,6 @@ public final class AcceptedWork {
     private static final long WATCH_NANOS = 1_000_000_000;
     private static final int WATCHES_PER_TIMEOUT = 4;
     private static final System.Logger LOG = System.getLogger(AcceptedWork.class.getName());
-    private static final Workers SENDERS = Workers.overflowing(Threads.WORKERS_MAX, false);
 
     private final String name;
     private final TimeLimit timeout;
@@ -77,7 +75,7 @@ public final class AcceptedWork {
 
     /// Starts the thread of a pipeline. A virtual one would wait for each response through two threads of the JDK.
     public static void startSender(Runnable job) {
-        SENDERS.start("leasehold-async", job);
+        Threads.sender("leasehold-async").start(job);
     }
 
     /// Returns the future of an operation, or a failed one if `issue` throws, as for a bad argument.

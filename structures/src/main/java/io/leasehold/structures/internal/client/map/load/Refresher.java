@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Loads entries again in the background when they are read after some time. Thread-safe.
 ///
@@ -45,15 +46,9 @@ final class Refresher<K, V> {
         Long due = dueNanos.getIfPresent(hash);
         if ((due == null || calls.pacing.clock().getAsLong() - due >= 0) && running.tryAcquire()) {
             postpone(hash, Math.min(afterNanos, RETRY_NANOS));
-            Threads.task("leasehold-refresh").start(() -> {
-                try {
-                    refresh(bytes, hash, load.get());
-                } catch (RuntimeException e) {
-                    LOG.log(Level.WARNING, "an entry of cache '" + calls.name + "' keeps its value, because its refresh has failed", e);
-                } finally {
-                    running.release();
-                }
-            });
+            // Most checks find the entry young, and never start this thread.
+            Threads.Starter loader = Threads.loader("leasehold-refresh");
+            Threads.task("leasehold-refresh").start(() -> check(bytes, hash, load, loader));
         }
     }
 
@@ -61,7 +56,26 @@ final class Refresher<K, V> {
         dueNanos.put(hash, calls.pacing.clock().getAsLong() + nanos);
     }
 
-    private void refresh(byte[] bytes, long hash, Load<K, V> load) {
+    private void check(byte[] bytes, long hash, Supplier<Load<K, V>> load, Threads.Starter loader) {
+        boolean isLoading = false;
+        try {
+            KeyCall.Reply reply = ask(bytes, hash);
+            if (reply != null && reply.outcome() == ManagedProtocol.PRESENT) {
+                postpone(hash, reply.number());
+            } else if (reply != null && reply.outcome() == ManagedProtocol.GRANTED) {
+                loader.start(() -> reload(bytes, hash, load, reply.number()));
+                isLoading = true;
+            }
+        } catch (RuntimeException e) {
+            warn(e);
+        } finally {
+            if (!isLoading) {
+                running.release();
+            }
+        }
+    }
+
+    private KeyCall.@Nullable Reply ask(byte[] bytes, long hash) {
         List<KeyCall.Reply> replies = new ArrayList<>();
         try {
             calls.tryAll(List.of(new KeyCall(ManagedProtocol.REFRESH, afterNanos, bytes)), (_, reply) -> replies.add(reply), (_, _) -> { });
@@ -69,17 +83,25 @@ final class Refresher<K, V> {
             // A reader leaves it to the writers.
             postpone(hash, afterNanos);
         }
-        for (KeyCall.Reply reply : replies) {
-            if (reply.outcome() == ManagedProtocol.PRESENT) {
-                postpone(hash, reply.number());
-            } else if (reply.outcome() == ManagedProtocol.GRANTED) {
-                // The caller may have changed its own key since.
-                K key = ArrayCodec.decode(calls.store().codecs().keys(), bytes);
-                if (!load.runClaimed(key, reply.number())) {
-                    Change<V> _ = calls.store().run("refresh", key, Change.delete(calls.store().codecs().values()));
-                }
-                postpone(hash, afterNanos);
+        return replies.isEmpty() ? null : replies.getFirst();
+    }
+
+    private void reload(byte[] bytes, long hash, Supplier<Load<K, V>> load, long token) {
+        try {
+            // The caller may have changed its own key since.
+            K key = ArrayCodec.decode(calls.store().codecs().keys(), bytes);
+            if (!load.get().runClaimed(key, token)) {
+                Change<V> _ = calls.store().run("refresh", key, Change.delete(calls.store().codecs().values()));
             }
+            postpone(hash, afterNanos);
+        } catch (RuntimeException e) {
+            warn(e);
+        } finally {
+            running.release();
         }
+    }
+
+    private void warn(RuntimeException failure) {
+        LOG.log(Level.WARNING, "an entry of cache '" + calls.name + "' keeps its value, because its refresh has failed", failure);
     }
 }
