@@ -97,7 +97,11 @@ final class BlockLeasesTest {
                 inUse.forEach(key -> assertThat(read.get(key)).isEqualTo(key));
             }
             aheadNanos.addAndGet(LIFE.toNanos() * 5 / 8);
-            assertThat(read.get(100L)).isEqualTo(100);
+            long unrenewed = grants(node);
+            // Only a request renews leases, and a block whose fingerprint is that of a key in use needs none.
+            for (long key = 100; grants(node) == unrenewed; key++) {
+                assertThat(read.get(key)).isEqualTo(key);
+            }
             long before = grants(node);
             aheadNanos.addAndGet(LIFE.toNanos() * 2 / 8);
             inUse.forEach(key -> assertThat(read.get(key)).isEqualTo(key));
