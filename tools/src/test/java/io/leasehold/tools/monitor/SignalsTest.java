@@ -146,7 +146,11 @@ final class SignalsTest {
                     .contains("node 0 has room for", "--memory").doesNotContain("quota", "-Xmx");
 
             assertThat(metric(monitor, "area", "free")).isLessThan(0.1 * (16 << 20));
-            assertThat(metric(monitor, "area", "reserved")).isGreaterThan(0.25 * (16 << 20));
+            // Heaps allocate ahead by varying amounts, and the gauges lag behind the node's report.
+            Await.until(TestCluster.LONG, "the rest of the unallocated memory is reserved",
+                    () -> (long) (metric(monitor, "area", "free") + metric(monitor, "area", "reserved"))
+                            == cluster.node(0).embedded().report().memory().freeBytes());
+            assertThat(metric(monitor, "area", "reserved")).isGreaterThan(0.2 * (16 << 20));
             assertThat(List.of("disk", "locks", "replicated_names", "java_heap"))
                     .allSatisfy(limit -> assertThat(metric(monitor, "limit", limit)).as(limit).isStrictlyBetween(0.0, 1.0));
             awaitReady(monitor);
