@@ -5,7 +5,7 @@
 
   <groupId>io.leasehold</groupId>
   <artifactId>leasehold-parent</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.6.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Leasehold</name>
   <description>Distributed data structures on protected remote memory</description>
