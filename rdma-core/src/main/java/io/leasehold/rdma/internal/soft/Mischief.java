@@ -50,7 +50,7 @@ final class Mischief {
 
     private boolean tear(MemorySegment from, long source, MemorySegment to, long destination, int length, long aligned) {
         try {
-            NativeMemory.tear(from, source, to, destination, length, aligned, random.nextLong());
+            NativeMemory.tear(from, source, to, destination, length, aligned, random.nextLong(), Thread::yield);
             return true;
         } catch (IllegalStateException e) {
             return NativeMemory.wasStopped();

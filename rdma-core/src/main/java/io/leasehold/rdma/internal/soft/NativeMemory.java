@@ -24,6 +24,7 @@ public final class NativeMemory {
     private static final VarHandle HALF_WORD = ValueLayout.JAVA_INT.varHandle();
     private static final int WORD_BYTES = Long.BYTES;
     private static final int IN_WORD = WORD_BYTES - 1;
+    private static final int TEAR_YIELDS_MAX = 8;
 
     private NativeMemory() {
     }
@@ -164,7 +165,8 @@ public final class NativeMemory {
     }
 
     /// Copies in 8-byte words in the order of a random odd stride, yielding to other threads now and then: what hardware may do.
-    static void tear(MemorySegment from, long source, MemorySegment to, long destination, int length, long aligned, long random) {
+    static void tear(MemorySegment from, long source, MemorySegment to, long destination, int length, long aligned, long random,
+            Runnable letOthersIn) {
         int head = Math.min(length, (int) -aligned & IN_WORD);
         copyHead(from, source, to, destination, head, aligned);
         int words = (length - head) / WORD_BYTES;
@@ -172,12 +174,14 @@ public final class NativeMemory {
             int start = (int) Long.remainderUnsigned(random, words);
             int stride = coprime((int) (random >>> 33) | 1, words);
             int yieldMask = (int) (random >>> 28) & 3;
+            // On a busy machine each yield costs a time slice, and thousands of them would outlast the requester's timeout.
+            int spacing = Math.max(8, Math.ceilDiv(words, TEAR_YIELDS_MAX));
             for (int i = 0; i < words; i++) {
                 int at = head + (int) ((start + (long) i * stride) % words) * WORD_BYTES;
                 to.set(ValueLayout.JAVA_LONG_UNALIGNED, destination + at, from.get(ValueLayout.JAVA_LONG_UNALIGNED, source + at));
                 VarHandle.fullFence();
-                if ((i & 7) == yieldMask) {
-                    Thread.yield();
+                if (i % spacing == yieldMask) {
+                    letOthersIn.run();
                 }
             }
         }

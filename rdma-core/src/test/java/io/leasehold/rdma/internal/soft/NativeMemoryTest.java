@@ -7,6 +7,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class NativeMemoryTest {
@@ -26,9 +28,20 @@ final class NativeMemoryTest {
     void tearsEveryAlignmentAndLengthWithoutLosingAByte() {
         var random = new SplittableRandom(1);
         assertCopies((source, destination, length) -> NativeMemory.tear(NativeMemory.ALL, source, NativeMemory.ALL, destination, length,
-                source, random.nextLong()));
+                source, random.nextLong(), () -> { }));
         assertCopies((source, destination, length) ->
-                NativeMemory.tear(NativeMemory.ALL, source, NativeMemory.ALL, destination, length, destination, random.nextLong()));
+                NativeMemory.tear(NativeMemory.ALL, source, NativeMemory.ALL, destination, length, destination, random.nextLong(),
+                        () -> { }));
+    }
+
+    @Test
+    void aTornCopyYieldsOnceInEachCacheLine_butAtMostEightTimes() {
+        assertThat(IntStream.of(64, 256, 512, 4096, 1 << 20).map(length -> {
+            AtomicInteger yields = new AtomicInteger();
+            MemorySegment memory = MemorySegment.ofArray(new byte[2 * length]);
+            NativeMemory.tear(memory, 0, memory, length, length, 0, 1, yields::incrementAndGet);
+            return yields.get();
+        })).containsExactly(1, 4, 8, 8, 8);
     }
 
     private static void assertCopies(Copy copy) {
