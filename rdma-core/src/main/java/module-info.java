@@ -9,6 +9,7 @@ module io.leasehold.rdma {
     requires jdk.net; // options of TCP connections
     requires spymemcached; // an automatic module, named after its jar
     requires static disni; // likewise; there when a program written for it is
+    requires static jdk.management; // the scheduler of virtual threads
     requires static transitive org.jspecify;
 
     exports io.leasehold.rdma;

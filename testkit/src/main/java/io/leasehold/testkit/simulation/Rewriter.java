@@ -181,7 +181,8 @@ public final class Rewriter implements ClassFileTransformer {
     }
 
     private static boolean asksIfVirtual(MemberRefEntry member) {
-        return member.name().equalsString("isVirtual") && member.owner().asInternalName().equals(THREADS);
+        return (member.name().equalsString("isVirtual") || member.name().equalsString("needsWatch"))
+                && member.owner().asInternalName().equals(THREADS);
     }
 
     private static boolean isArena(MemberRefEntry member) {

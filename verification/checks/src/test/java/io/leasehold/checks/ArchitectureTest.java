@@ -212,7 +212,8 @@ final class ArchitectureTest {
 
         assertThat(Stream.concat(CLASSES.stream(), integrations.stream()).filter(type -> !isIn(type, TESTKIT))
                 .filter(type -> type.getAccessesFromSelf().stream().anyMatch(access -> starting.contains(access.getName())))
-                .map(JavaClass::getSimpleName)).containsExactlyInAnyOrder("Threads", "Workers", "DeviceThreads", "Background");
+                .map(JavaClass::getSimpleName))
+                .containsExactlyInAnyOrder("Threads", "Workers", "DeviceThreads", "Background", "CarrierWatch");
     }
 
     /// A static clock is no more injected than the system's. The providers stand in for hardware, and have theirs. In `lease` the terms

@@ -33,7 +33,7 @@ public final class Threads {
     private Threads() {
     }
 
-    /// Only for the jobs of a full pool, and for waiting until a connection ends.
+    /// Only for the jobs of a full pool, for waiting until a connection ends, and for the [CarrierWatch].
     public static Thread.Builder.OfVirtual virtual(String name) {
         return Thread.ofVirtual().name(name);
     }
@@ -91,6 +91,24 @@ public final class Threads {
 
     public static Timer timer(String name) {
         return new Timer(name, NicClock::nanos);
+    }
+
+    /// Has the [CarrierWatch] guard this process until [#stopWatching] is called for each of its users.
+    public static void watchCarriers(Object user) {
+        if (needsWatch()) {
+            CarrierWatch.add(user);
+        }
+    }
+
+    public static void stopWatching(Object user) {
+        if (needsWatch()) {
+            CarrierWatch.remove(user);
+        }
+    }
+
+    /// JDK 26 has mended the hang. A simulation, which has a scheduler of its own, replaces the calls of this method.
+    private static boolean needsWatch() {
+        return Runtime.version().feature() == 25 && ModuleLayer.boot().findModule("jdk.management").isPresent();
     }
 
     /// Returns the result of a step that blocks while it holds something which a renewal needs. A virtual thread has `starter` run it,

@@ -122,6 +122,7 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
     static SoftDevice open(DeviceOptions options, Tls tls) {
         var device = new SoftDevice(options, tls);
         LocalFabric.add(device);
+        Threads.watchCarriers(device);
         return device;
     }
 
@@ -638,6 +639,8 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        } finally {
+            Threads.stopWatching(this);
         }
     }
 

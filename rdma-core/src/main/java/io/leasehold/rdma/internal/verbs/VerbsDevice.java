@@ -21,6 +21,7 @@ import io.leasehold.rdma.internal.Checks;
 import io.leasehold.rdma.internal.DeviceThreads;
 import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.rdma.internal.shared.ProcessLimits;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.stream.PinningDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -99,6 +100,7 @@ public final class VerbsDevice implements RdmaDevice, PinningDevice {
             throw e.toRdmaException("opening RDMA device " + opened.attributes().name());
         }
         try {
+            Threads.watchCarriers(device);
             device.threads.startPlatform("leasehold-verbs-events-" + opened.attributes().name(), device.eventLoop::run);
             device.attributes = device.limits.withWindowBoundsEnforced(BoundsTrial.passes(device));
         } catch (RuntimeException | Error e) {
@@ -547,6 +549,7 @@ public final class VerbsDevice implements RdmaDevice, PinningDevice {
                 }
             }
         } finally {
+            Threads.stopWatching(this);
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
