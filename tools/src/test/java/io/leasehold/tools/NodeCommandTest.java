@@ -102,8 +102,11 @@ final class NodeCommandTest {
     @Test
     void sighupReloadsTheFiles_andDoesNotEndTheNode() throws Exception {
         Path policy = Files.writeString(directory.resolve("policy"), "* write m");
-        Process node = Jvm.of(LeaseholdMain.class).shortLived().arguments("node", "--memory", "64m", "--until-stdin-closes", "--policy",
-                policy.toString()).builder().redirectErrorStream(true).start();
+        ProcessBuilder command = Jvm.of(LeaseholdMain.class).shortLived()
+                .arguments("node", "--memory", "64m", "--until-stdin-closes", "--policy", policy.toString()).builder();
+        // Below nohup the node would inherit an ignored SIGHUP, and the JVM leaves such a signal alone.
+        command.command().addAll(0, List.of("env", "--default-signal=HUP"));
+        Process node = command.redirectErrorStream(true).start();
         try (Shell.Node started = new Shell.Node(node, awaitLine(node, "leasehold node 0 at"))) {
             Shell shell = new Shell(started.address());
             shell.ok("put", "m", "k", "v");
