@@ -14,7 +14,7 @@ libraries_of() {
   done | grep '\.jar$' | grep -v '/leasehold-[^/]*$' | awk '!seen[$0]++' | paste -sd : -
 }
 
-# start_lint: starts it at the lowest priority, so that it uses the time in which tests wait and Maven needs only one core.
+# start_lint: starts it beside the build and the tests. At a lower priority it would never end on a busy machine.
 start_lint() {
   local own all
   mvn -B -ntp -q test-compile -Dmaven.main.skip -Dmaven.test.skip -Dmaven.resources.skip -Denforcer.skip
@@ -27,7 +27,7 @@ start_lint() {
     cd "$lint_module" || exit
     "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -proc:none -d "$lint_work" \
       -cp "src/test/java:$root/verification/test-support/src/main/java:$own" src/test/java/io/leasehold/checks/Lint.java
-    exec nice -n 19 "$JAVA_HOME/bin/java" "@$root/.mvn/jvm.config" @javac-internals.args -Xms2g -Xmx3g -XX:+UnlockDiagnosticVMOptions \
+    exec "$JAVA_HOME/bin/java" "@$root/.mvn/jvm.config" @javac-internals.args -Xms2g -Xmx3g -XX:+UnlockDiagnosticVMOptions \
       -XX:-BytecodeVerificationRemote -cp "$lint_work:$own" io.leasehold.checks.Lint "$all" "$lint_work/sources"
   ) >"$lint_work/log" 2>&1 &
   lint_process=$!

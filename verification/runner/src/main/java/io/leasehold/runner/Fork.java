@@ -70,8 +70,7 @@ final class Fork implements Closeable {
             reason = process.waitFor(EXIT_TIMEOUT) ? "its JVM has ended with exit code " + process.exitValue() : e.toString();
         } catch (TimeoutException _) {
             reason = "it has not ended within " + limit.toSeconds() + " s";
-            new ProcessBuilder(Jvm.tool("jcmd"), Long.toString(process.pid()), "Thread.print")
-                    .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile())).start().waitFor(EXIT_TIMEOUT);
+            Stacks.print(process.toHandle(), ProcessBuilder.Redirect.appendTo(output.toFile()));
             kill();
         } finally {
             Files.copy(output, log, StandardCopyOption.REPLACE_EXISTING);

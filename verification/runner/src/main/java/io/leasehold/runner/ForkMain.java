@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
@@ -69,12 +70,16 @@ final class ForkMain implements TestExecutionListener {
     }
 
     private boolean isWanted(TestDescriptor test) {
-        if (Tier.isQuick() && test.getTags().contains(TestTag.create("long"))) {
+        if ((Tier.isQuick() && hasTag(test, "long")) || !Tier.takes(hasTag(test, "system"))) {
             return false;
         }
-        boolean needsOptimiser = test.getTags().contains(TestTag.create("optimised"));
+        boolean needsOptimiser = hasTag(test, "optimised");
         hasOptimisedTests |= needsOptimiser && !isOptimised;
         return needsOptimiser == isOptimised;
+    }
+
+    private static boolean hasTag(TestDescriptor test, String name) {
+        return test.getTags().contains(TestTag.create(name));
     }
 
     private Outcome run(Launcher launcher) throws IOException {
@@ -93,6 +98,14 @@ final class ForkMain implements TestExecutionListener {
         return TICK.multipliedBy(Stream.of(fields).skip(FIELDS_BEFORE_TICKS).limit(4).mapToLong(Long::parseLong).sum());
     }
 
+    private static void printStacks() {
+        try {
+            Stacks.print(ProcessHandle.current(), ProcessBuilder.Redirect.INHERIT);
+        } catch (IOException | InterruptedException e) {
+            System.err.println("no stacks: " + e);
+        }
+    }
+
     @Override
     public synchronized void executionSkipped(TestIdentifier test, String reason) {
         skips.addAll(Collections.nCopies(Math.max(1, plan.getDescendants(test).size()), reason));
@@ -106,6 +119,7 @@ final class ForkMain implements TestExecutionListener {
             case ABORTED -> executionSkipped(test, result.getThrowable().map(Throwable::getMessage).orElse(cause));
             case FAILED -> {
                 failures.add(test.getLegacyReportingName() + ": " + cause);
+                result.getThrowable().filter(TimeoutException.class::isInstance).ifPresent(_ -> printStacks());
                 System.err.println("FAILED " + test.getLegacyReportingName() + ", " + test.getDisplayName());
                 result.getThrowable().ifPresent(failure -> failure.printStackTrace(System.err));
             }

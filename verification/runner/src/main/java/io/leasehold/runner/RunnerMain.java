@@ -20,6 +20,8 @@ import java.util.regex.Pattern;
 final class RunnerMain {
     private static final Path ROOT = Path.of("").toAbsolutePath();
     private static final Path LOGS = ROOT.resolve("target/test-logs");
+    /// It only orders the queue. Tags choose the tests.
+    private static final String SLOW_CLASSES = Tier.takes(true) ? "slow-classes.txt" : "slow-basic-classes.txt";
     private static final Duration CLASS_LIMIT = Duration.ofMinutes(Tier.of(20, 60));
     private static final long BYTES_PER_JOB = 3L << 30;
 
@@ -42,13 +44,13 @@ final class RunnerMain {
         Report report = new Report(LOGS, IO::println);
         new JobQueue(jobs, RunnerMain::options, CLASS_LIMIT, report).run(Integer.getInteger("leasehold.test.jobs", jobsAtOnce()));
         Files.write(LOGS.resolve("summary.txt"), report.summary(), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        Files.write(LOGS.resolve("slow-classes.txt"), report.slowClasses());
+        Files.write(LOGS.resolve(SLOW_CLASSES), report.slowClasses());
         System.exit(report.isSuccess() ? 0 : 1);
     }
 
     private static List<Job> select(List<BuiltModule> modules, String expression) throws IOException {
         Predicate<String> isSelected = Pattern.compile(expression).asPredicate();
-        List<String> slow = Files.readAllLines(ROOT.resolve("verification/runner/slow-classes.txt"));
+        List<String> slow = Files.readAllLines(ROOT.resolve("verification/runner").resolve(SLOW_CLASSES));
         List<Job> jobs = new ArrayList<>();
         for (BuiltModule module : modules) {
             module.jobs().stream().filter(job -> isSelected.test(job.name())).forEach(jobs::add);

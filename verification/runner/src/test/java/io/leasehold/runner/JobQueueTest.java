@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +46,26 @@ final class JobQueueTest {
         @Tag("long")
         void slow() {
             assertThat(Tier.isQuick()).isFalse();
+        }
+    }
+
+    static final class Mixed {
+        @Test
+        void basic() {
+            assertThat(Tier.takes(false)).isTrue();
+        }
+
+        @Test
+        @Tag("system")
+        void system() {
+            Tier.needsPackage("memcached");
+        }
+    }
+
+    static final class LacksItsTag {
+        @Test
+        void test() {
+            Tier.needsPackage("memcached");
         }
     }
 
@@ -88,6 +109,24 @@ final class JobQueueTest {
         }
     }
 
+    static final class HasAChildThatHangs {
+        @BeforeAll
+        static void start() throws IOException {
+            assertThat(Jvm.of(HasAChildThatHangs.class).start().inputReader().readLine()).isEqualTo("started");
+        }
+
+        static void main() throws InterruptedException {
+            IO.println("started");
+            new CountDownLatch(1).await();
+        }
+
+        @Test
+        @Timeout(value = 1, unit = TimeUnit.MILLISECONDS)
+        void test() throws InterruptedException {
+            new CountDownLatch(1).await();
+        }
+    }
+
     static final class LeavesAChild {
         @Test
         void test() throws IOException {
@@ -110,6 +149,15 @@ final class JobQueueTest {
         assertThat(quick.summary()).endsWith("skipped 1 of sample/JobQueueTest$Skips: no device", "2 passed, 0 failed, 1 skipped");
         option = "-Dleasehold.tier=long";
         assertThat(run("Passes").summary()).endsWith("3 passed, 0 failed, 0 skipped");
+    }
+
+    @Test
+    void theBasicAndTheSystemRunTogetherTakeEachTestOnce_andABasicTestGetsNoPackage() throws Exception {
+        option = "-Dleasehold.tests=system";
+        assertThat(run("Mixed", "LacksItsTag").summary()).endsWith("1 passed, 0 failed, 0 skipped");
+        option = "-Dleasehold.tests=basic";
+        assertThat(run("Mixed", "LacksItsTag").summary()).anyMatch(line -> line.endsWith("needs memcached must have the tag `system`"))
+                .endsWith("1 passed, 1 failed, 0 skipped");
     }
 
     @Test
@@ -136,6 +184,12 @@ final class JobQueueTest {
     void aClassThatHangsFails() throws Exception {
         limit = Duration.ofSeconds(2);
         assertThat(run("Hangs").summary()).anyMatch(line -> line.endsWith("it has not ended within 2 s"));
+    }
+
+    @Test
+    void aTestWhoseTimeRunsOutShowsWhereItsChildStands() throws Exception {
+        assertThat(run("HasAChildThatHangs").isSuccess()).isFalse();
+        assertThat(printed.getFirst()).contains("HasAChildThatHangs.main(");
     }
 
     @Test

@@ -85,6 +85,7 @@ public final class Certificates {
     }
 
     private void openssl(String words, String option, String value) {
+        Tier.needsPackage("openssl");
         List<String> command = new ArrayList<>(List.of(("openssl " + words).split(" ", -1)));
         command.addAll(List.of(option, value));
         try {

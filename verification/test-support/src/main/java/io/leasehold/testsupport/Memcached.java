@@ -103,10 +103,11 @@ public final class Memcached implements AutoCloseable {
     }
 
     private static Path binary() throws IOException {
+        Tier.needsPackage("memcached");
         // Some distributions put servers where only root's PATH looks.
         String path = System.getenv().getOrDefault("PATH", "") + ":/usr/bin:/usr/sbin:/usr/local/bin:/usr/local/sbin";
         return Stream.of(path.split(":", -1)).filter(directory -> !directory.isEmpty())
                 .map(directory -> Path.of(directory, "memcached")).filter(Files::isExecutable).findFirst()
-                .orElseThrow(() -> new IOException("there is no memcached on PATH: install it, or run the tests by bin/test, which does"));
+                .orElseThrow(() -> new IOException("there is no memcached on PATH: install it, or run bin/test --system, which does"));
     }
 }

@@ -7,6 +7,8 @@ public final class Tier {
 
     static final String PROPERTY = "leasehold.tier";
     static final String NAME = System.getProperty(PROPERTY, "long");
+    /// The system property `leasehold.tests` chooses by the tag `system`.
+    private static final String TESTS = System.getProperty("leasehold.tests", "all");
 
     private Tier() {
     }
@@ -18,6 +20,23 @@ public final class Tier {
             case "long" -> false;
             default -> throw new IllegalArgumentException(PROPERTY + " is '" + NAME + "', and must be quick or long");
         };
+    }
+
+    /// Whether this run takes the system tests, or else the basic ones.
+    public static boolean takes(boolean isSystemTest) {
+        return switch (TESTS) {
+            case "basic" -> !isSystemTest;
+            case "system" -> isSystemTest;
+            case "all" -> true;
+            default -> throw new IllegalArgumentException("leasehold.tests is '" + TESTS + "', and must be basic, system or all");
+        };
+    }
+
+    /// Fails a basic test that needs this system package, also on a machine which has it.
+    public static void needsPackage(String name) {
+        if (!takes(true)) {
+            throw new IllegalStateException("a test that needs " + name + " must have the tag `system`");
+        }
     }
 
     /// Returns the count, duration or list of cases for the tier of this run.

@@ -1,6 +1,7 @@
 package io.leasehold.rig.disk;
 
 import com.google.common.io.Resources;
+import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.Arena;
@@ -47,6 +48,7 @@ public final class Disk {
     ///
     /// @throws IOException if gcc is missing or fails
     public static Path compileLibrary(Path directory) throws IOException {
+        Tier.needsPackage("gcc");
         Path library = directory.resolve("disk.so").toAbsolutePath();
         Process gcc = new ProcessBuilder("gcc", "-O1", "-Wall", "-shared", "-fPIC", "-pthread", "-o", library.toString(), "-x", "c", "-")
                 .redirectErrorStream(true).start();
