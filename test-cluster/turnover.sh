@@ -18,7 +18,7 @@ anything acknowledged is lost, or if a node ends more than a quarter from the me
 USAGE
 }
 
-durable=()
+durable=''
 answer_seconds=180
 # The numbers of the cluster's nodes, the newest first.
 members=(2 1 0)
@@ -27,7 +27,7 @@ parse() {
   local cluster=turnover-$$
   while (($# > 0)); do
     case $1 in
-      --durable) durable=(--durable) ;;
+      --durable) durable=$1 ;;
       --name)
         want_value "$1" $#
         cluster=$2
@@ -44,7 +44,7 @@ parse() {
   choose_cluster "$cluster"
 }
 
-is_durable() { ((${#durable[@]} > 0)); }
+is_durable() { [[ -n $durable ]]; }
 
 script() { "$cluster_dir/$1.sh" --name "$name" "${@:2}"; }
 
@@ -62,17 +62,17 @@ operate() {
 
 start_load() {
   mkfifo "$state/requests" "$state/answers"
-  on_host client1 do_here java -Xmx512m "${java_options[@]}" -cp "$(program_class_path)" io.leasehold.trials.turnover.TurnoverMain \
-    "$(addresses 0 1 2)" "${durable[@]}" <"$state/requests" >"$state/answers" 2>"$logs/$name/client1.log" &
+  on_host client1 do_here java -Xmx512m "${java_options[@]}" -cp "$(program_class_path)" io.leasehold.trials.rehearsal.Turnover \
+    "$(addresses 0 1 2)" ${durable:+"$durable"} <"$state/requests" >"$state/answers" 2>"$logs/$name/client1.log" &
   # Open for reading too, so that a request to a client that has ended raises no SIGPIPE.
-  exec {requests}<>"$state/requests" {answers}<"$state/answers"
+  exec 7<>"$state/requests" 8<"$state/answers"
 }
 
-# ask WORD...: the client; see TurnoverMain.
+# ask WORD...: the client; see Turnover.java.
 ask() {
   local answer
-  printf '%s\n' "$*" >&"$requests"
-  if ! read -r -t "$answer_seconds" -u "$answers" answer; then
+  printf '%s\n' "$*" >&7
+  if ! read -r -t "$answer_seconds" -u 8 answer; then
     tail -n 80 "$logs/$name/client1.log" >&2
     fail "FAILED: the client has not confirmed '$1' on the nodes ${members[*]}"
   fi
@@ -97,11 +97,12 @@ rebalance() {
 has_stopped() { [[ -z "$(on_host "$1" programs)" ]]; }
 
 remove_oldest() {
-  local number=${members[-1]}
+  local last=$((${#members[@]} - 1))
+  local number=${members[last]}
   operate drain "$number"
   if is_durable; then until_true "node$number stops by itself" has_stopped "node$number"; fi
   script kill "node$number"
-  unset 'members[-1]'
+  members=("${members[@]:0:last}")
   ask progress
 }
 
@@ -123,7 +124,7 @@ main() {
   choose_module verification/trials
   build_if_stale "$JAVA25_HOME"
   mkdir -p "$logs/$name"
-  script up --nodes 3 --spares 5 --clients 2 --port 7471 "${durable[@]}"
+  script up --nodes 3 --spares 5 --clients 2 --port 7471 ${durable:+"$durable"}
   require_cluster
   trap take_down EXIT
   trap 'exit 143' TERM INT HUP

@@ -1,12 +1,14 @@
 package io.leasehold.trials;
 
+import io.leasehold.trials.driver.Fault;
+import io.leasehold.trials.driver.RunDirectory;
 import io.leasehold.trials.driver.TrialProcess;
+import io.leasehold.trials.rehearsal.Torture;
 import io.leasehold.trials.replicated.Mutant;
 import io.leasehold.trials.replicated.ReplicatedTorture;
 import io.leasehold.trials.replicated.Report;
 import io.leasehold.trials.replicated.Strike;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +28,6 @@ import picocli.CommandLine.Spec;
         exitCodeList = {"0:nothing was lost, nobody waited longer than a lease lasts, and nothing leaked", "1:something was wrong",
                 "2:the command line is wrong"})
 final class TortureMain implements Callable<Integer> {
-    private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(20);
-
     @Option(names = "--rounds", paramLabel = "N", description = "how many processes are struck (default: ${DEFAULT-VALUE})",
             defaultValue = "200")
     private int rounds;
@@ -80,19 +80,13 @@ final class TortureMain implements Callable<Integer> {
         if (!strikes.isEmpty()) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--strikes needs --replicas");
         }
-        Torture.Plan plan;
+        Torture torture;
         try {
-            plan = new Torture.Plan(rounds, Torture.ROUNDS_A_BOUT, clients, seed, fault, Torture.LEASE, REDELIVERY_TIMEOUT);
+            torture = new Torture(rounds, Torture.ROUNDS_PER_BOUT, clients, seed, fault, Torture.LEASE);
         } catch (IllegalArgumentException e) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--" + e.getMessage());
         }
-        long begin = System.nanoTime();
-        try (Torture torture = new Torture(plan, IO::println)) {
-            Findings findings = torture.run();
-            IO.println();
-            IO.println(findings.report((System.nanoTime() - begin) / 1e9));
-            return findings.complaints().isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
-        }
+        return RunDirectory.report(root -> torture.run(root, IO::println));
     }
 
     private int tortureReplicas(int count) throws IOException {

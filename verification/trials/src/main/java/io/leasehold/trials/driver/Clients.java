@@ -4,7 +4,6 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 public final class Clients implements AutoCloseable {
     private final Duration pace;
     private final Duration hang;
-    private final AtomicLong slowestNanos = new AtomicLong();
     private final AtomicLongArray acknowledged;
     private final List<Thread> threads;
     private volatile boolean isOver;
@@ -35,9 +33,7 @@ public final class Clients implements AutoCloseable {
     private void work(int client, BooleanSupplier step) {
         try {
             while (!isOver) {
-                long startNanos = System.nanoTime();
                 acknowledged.addAndGet(client, step.getAsBoolean() ? 1 : 0);
-                slowestNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::max);
                 LockSupport.parkNanos(pace.toNanos());
             }
         } catch (RuntimeException | AssertionError e) {
@@ -54,12 +50,6 @@ public final class Clients implements AutoCloseable {
                     () -> failure != null || acknowledged.get(which) >= before[which] + operations);
         }
         requireNoFailure();
-    }
-
-    /// Describes the steps since the last call.
-    public String takeSummary() {
-        return IntStream.range(0, threads.size()).mapToLong(client -> acknowledged.getAndSet(client, 0)).sum() + " steps, the slowest "
-                + slowestNanos.getAndSet(0) / 1_000_000 + " ms";
     }
 
     /// Lets each client finish its operation.

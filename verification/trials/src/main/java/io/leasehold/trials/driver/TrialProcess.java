@@ -1,7 +1,6 @@
 package io.leasehold.trials.driver;
 
 import com.google.common.base.Splitter;
-import io.leasehold.structures.AccessPath;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.logging.Level;
@@ -22,12 +21,6 @@ public final class TrialProcess {
         Runtime.getRuntime().addShutdownHook(
                 new Thread(() -> ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly)));
         System.exit(new CommandLine(command).execute(arguments));
-    }
-
-    /// The default for about every other process, and one-sided for the rest. With the default alone, hardly any would die within a
-    /// one-sided write.
-    public static AccessPath accessPath() {
-        return Long.bitCount(ProcessHandle.current().pid()) % 2 == 0 ? AccessPath.AUTOMATIC : AccessPath.ONE_SIDED;
     }
 
     /// The library warns of every session and connection that ends, which is routine in a trial.

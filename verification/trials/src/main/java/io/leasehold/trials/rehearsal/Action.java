@@ -4,12 +4,18 @@ import com.google.common.base.Ascii;
 import io.leasehold.rdma.Link;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// What an operator does, or what befalls a deployment. An [Environment] carries it out.
 enum Action {
     REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
     RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, IDLE, FULL_NODE, FULL_CACHE, BURST,
-    CROWD, KILL_CLIENT, CLOSE_CLIENTS, THROTTLE, CLONE, REWIND, ROLL, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+    CROWD, KILL_CLIENT, CLOSE_CLIENTS, THROTTLE, CLONE, REWIND, ROLL, PAUSE_CLIENT, HOLD, TAKE_STOCK, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+
+    /// Those that a seed can draw. The others are in the plans of the torture and the soak.
+    static Stream<Action> drawn() {
+        return Stream.of(values()).filter(action -> action != PAUSE_CLIENT && action != HOLD && action != TAKE_STOCK);
+    }
 
     boolean suits(Plan.Deployment deployment) {
         if (deployment.hasDisks() || compareTo(ONE_WAY_CUT) >= 0) {
@@ -61,8 +67,8 @@ enum Action {
     Set<FailureExcuse> harms() {
         return switch (this) {
             case REBALANCE, CONFIGURE, INSPECT, RENEW, WRONG_CLOCK, BUSY_SCHEDULER, IDLE, FULL_CACHE, KILL_CLIENT -> Set.of();
-            case CLOSE_CLIENTS -> Set.of();
-            case RESTART, ROLL, KILL, PAUSE, CUT, ONE_WAY_CUT -> Set.of(FailureExcuse.ONE_NODE_AWAY);
+            case CLOSE_CLIENTS, PAUSE_CLIENT, TAKE_STOCK -> Set.of();
+            case RESTART, ROLL, KILL, PAUSE, CUT, HOLD, ONE_WAY_CUT -> Set.of(FailureExcuse.ONE_NODE_AWAY);
             case BURST, THROTTLE -> Set.of(FailureExcuse.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(FailureExcuse.SHORTAGE, FailureExcuse.OUTAGE);
             case REVOKE -> Set.of(FailureExcuse.REFUSAL, FailureExcuse.OUTAGE);

@@ -20,16 +20,21 @@ import java.util.stream.Collectors;
 
 /// The structures of a plan, and the threads that use them. For one thread.
 final class Application {
+    /// Those from which the structures of a seed's plan draw theirs.
+    static final List<Duration> TIMEOUTS =
+            List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), RehearsedStructure.PATIENT, RehearsedStructure.PATIENT);
     private static final Duration CALM = Duration.ofMillis(400);
 
     final List<RehearsedStructure<?>> subjects;
     final Excuses excuses = new Excuses();
     private final Plan plan;
     private final Journal journal;
+    private final List<Duration> timeouts;
     private final Set<RehearsedStructure<?>> failed = ConcurrentHashMap.newKeySet();
     private volatile boolean isOver;
 
-    Application(Plan plan, Journal journal) {
+    Application(Plan plan, Journal journal, List<Duration> timeouts) {
+        this.timeouts = timeouts;
         this.plan = plan;
         this.journal = journal;
         subjects = makeSubjects();
@@ -41,15 +46,18 @@ final class Application {
             RandomGenerator random = new SplittableRandom(structure.seed());
             // The torture follows a single group.
             boolean mayHavePartitions = structure.replicas() > 0 ? !plan.deployment().hasDisks() : plan.deployment().nodes() > 1;
-            Duration timeout = structure.kind() == Kind.LOCK ? RehearsedStructure.PATIENT
-                    : Plan.pick(List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), RehearsedStructure.PATIENT,
-                            RehearsedStructure.PATIENT), random);
+            Duration timeout = structure.kind() == Kind.LOCK ? RehearsedStructure.PATIENT : Plan.pick(timeouts, random);
             // In a cluster it may have to destroy what is left, which the application's policy does not allow.
             boolean mayRecreate = !plan.deployment().isSecured() || plan.deployment().nodes() == 1;
             return structure.kind().create(
                     new RehearsedStructure.Setting(structure.name(), mayHavePartitions, mayRecreate, structure.replicas(), timeout, excuses,
                             random));
         }).toList();
+    }
+
+    /// The structures that client processes may share.
+    List<RehearsedHistory> recorded() {
+        return subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(RehearsedHistory.class::cast).toList();
     }
 
     void start(List<Leasehold> clients) {
@@ -60,13 +68,14 @@ final class Application {
 
     private void startUsers(RehearsedStructure<?> subject, List<Leasehold> clients, SplittableRandom random) {
         // A replicated write costs milliseconds, and the operator needs the processors too.
-        long paceNanos = Plan.pick(List.of(10_000_000L, 30_000_000L), random) * subjects.size() * (1 + 2L * subject.replicas);
+        long paceNanos =
+                subject.paceNanos(Plan.pick(List.of(10_000_000L, 30_000_000L), random) * subjects.size() * (1 + 2L * subject.replicas));
         for (int number = 0; number < Math.min(Plan.USERS, subject.usersMax()); number++) {
             RehearsedStructure.User user = new RehearsedStructure.User(number, clients.get(number % 2), number % 2 == 1, random.split());
             boolean opensOften = random.nextInt(5) == 0;
             String name = subject.name + ", user " + number;
             subject.threads.add((random.nextInt(3) == 0 ? Thread.ofVirtual() : Thread.ofPlatform().daemon()).name(name).start(
-                    () -> attempt(subject, name, () -> new Worker<>(subject, user).work(opensOften, paceNanos, () -> isOver))));
+                    () -> attempt(subject, name, () -> new Worker<>(subject, user).work(opensOften, () -> paceNanos, () -> isOver))));
         }
     }
 

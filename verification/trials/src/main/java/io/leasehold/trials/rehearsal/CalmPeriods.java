@@ -1,5 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
+import static io.leasehold.testkit.history.Operation.Kind.DEQUEUE;
+import static io.leasehold.testkit.history.Operation.Kind.ENQUEUE;
 import static io.leasehold.testkit.history.Operation.Kind.FETCH_AND_ADD;
 import static io.leasehold.testkit.history.Operation.Kind.GET;
 import static io.leasehold.testkit.history.Operation.Kind.PUT;
@@ -14,6 +16,7 @@ import io.leasehold.testkit.history.FifoQueue;
 import io.leasehold.testkit.history.Linearizability;
 import io.leasehold.testkit.history.Operation;
 import io.leasehold.testkit.history.Specification;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -28,6 +31,26 @@ record CalmPeriods(List<Operation> history, List<Upheaval> upheavals) {
         calm.asRanges().forEach(period -> check(kind, period.lowerEndpoint(), period.upperEndpoint()));
     }
 
+    /// For a queue that may deliver a job again, and that is now empty.
+    ///
+    /// @throws AssertionError unless each job was finished once
+    void checkJobs() {
+        QueueModel model = new QueueModel(upheavals);
+        history.stream().filter(call -> call.kind() == ENQUEUE)
+                .forEach(call -> model.add(changeOf(call), List.of(call.argument()), Duration.ZERO));
+        // A consumer names its job as the argument before it acknowledges that, and until then both arguments are the same.
+        history.stream().filter(call -> call.kind() == DEQUEUE && call.argument() != call.second())
+                .filter(call -> call.isPending() || call.result() != NONE).forEach(call -> {
+                    model.see(call.argument(), call.invokedNanos());
+                    model.end(call.argument(), changeOf(call));
+                });
+        model.checkRest(List.of(), Span.now());
+    }
+
+    private static Change changeOf(Operation call) {
+        return new Change(call.client(), new Span(call.invokedNanos(), call.returnedNanos()));
+    }
+
     /// A call that crosses an edge of the period counts as pending. Keys and elements from before it are left out.
     private void check(Kind kind, long from, long to) {
         List<Operation> earlier = history.stream().filter(call -> call.invokedNanos() < from).toList();
@@ -38,6 +61,9 @@ record CalmPeriods(List<Operation> history, List<Upheaval> upheavals) {
         Set<Long> oldElements = earlier.stream().map(Operation::argument).collect(toSet());
         switch (kind) {
             case MAP -> Linearizability.checkEach(calls.stream().filter(call -> !oldKeys.contains(call.object())).toList(),
+                    Specification.MAP_ENTRY);
+            // A miss says nothing, since the entry may have been evicted.
+            case CACHE -> Linearizability.checkEach(calls.stream().filter(call -> call.kind() != GET || call.result() != NONE).toList(),
                     Specification.MAP_ENTRY);
             case QUEUE -> FifoQueue.check(calls.stream().filter(call -> !oldElements.contains(call.result())).toList());
             default -> checkCounter(calls, earlier.stream().filter(call -> call.kind() == FETCH_AND_ADD).toList(), from);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One write, and what its caller has learnt of it. Thread-safe.
 final class Change {
-    final Span span = new Span();
+    final Span span;
     /// The user that has made it.
     final int author;
     private volatile boolean isRefused;
@@ -23,7 +23,13 @@ final class Change {
     }
 
     Change(int author) {
+        this(author, new Span());
+    }
+
+    /// One that a history has recorded. It is in doubt unless its span has ended.
+    Change(int author, Span span) {
         this.author = author;
+        this.span = span;
     }
 
     boolean mayHaveHappened() {

@@ -1,10 +1,6 @@
 package io.leasehold.trials.rehearsal;
 
-import com.google.common.base.Splitter;
-import com.google.common.base.Verify;
-import com.google.common.collect.Maps;
 import io.leasehold.lease.Session;
-import io.leasehold.rig.Child;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
@@ -15,13 +11,9 @@ import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.history.Operation;
-import io.leasehold.testsupport.Jvm;
-import io.leasehold.trials.driver.CallState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -33,34 +25,24 @@ final class ClientKill implements AutoCloseable {
     private static final int CALLS_MIN = 10;
 
     private final Leasehold observer;
-    private final Map<Kind, RehearsedHistory> subjects;
+    private final List<RehearsedHistory> subjects;
     private final RemoteQueue<Long> jobs;
-    private final Child child;
-    private final Thread reader;
+    private final DoomedClient client;
 
     private enum Holding { LOCK, DELIVERY, SESSION }
 
     ClientKill(Site site, Leasehold observer, List<RehearsedHistory> recorded, long seed) throws IOException {
         this.observer = observer;
-        subjects = Maps.uniqueIndex(recorded, subject -> subject.kind);
-        int replicas = recorded.getFirst().replicas;
-        jobs = openJobs(observer, replicas);
+        subjects = recorded;
+        jobs = openJobs(observer, recorded.getFirst().replicas);
         jobs.add(seed);
-        child = new Child(Child.small(Jvm.of(DoomedClientMain.class)).options(Span.JVM_OPTION)
-                .arguments(List.of(String.join(",", site.cluster.addresses()), site.deployment.link().name(), replicas, seed,
-                        site.credentials.map(files -> files.authority().toString()).orElse("")))
-                .builder().redirectError(site.root.resolve("doomed.log").toFile()));
-        reader = Thread.ofPlatform().daemon().start(() -> child.output().lines().forEach(this::record));
+        client = new DoomedClient(site, Plan.USERS, site.deployment.link(), recorded, seed, new Waits(Span::now));
+        client.tell(DoomedClientMain.Order.HOLD, 0);
     }
 
     static RemoteQueue<Long> openJobs(Leasehold client, int replicas) {
         QueueBuilder<Long> builder = client.queue(JOBS, Codec.LONG).acknowledged(Duration.ofSeconds(1)).timeout(TestCluster.LONG);
         return (replicas > 0 ? builder.replicas(replicas) : builder).open();
-    }
-
-    private void record(String line) {
-        List<String> parts = Splitter.on(' ').limit(2).splitToList(line);
-        Objects.requireNonNull(subjects.get(Kind.valueOf(parts.getFirst()))).history.add(CallState.parse(parts.getLast()));
     }
 
     private static Stream<Operation> callsOf(RehearsedHistory subject) {
@@ -69,17 +51,15 @@ final class ClientKill implements AutoCloseable {
 
     /// Waits until the client is at work. That it is seen to hold everything shows that [#check] can fail.
     void awaitWork() {
-        subjects.keySet().forEach(kind -> child.tell(kind.name()));
-        subjects.values().forEach(one -> Await.until(TestCluster.LONG, "the client uses " + one, () -> callsOf(one).count() > CALLS_MIN));
+        client.tell(DoomedClientMain.Order.USE, 1);
+        subjects.forEach(one -> Await.until(TestCluster.LONG, "the client uses " + one, () -> callsOf(one).count() > CALLS_MIN));
         awaitHoldings(List.of(Holding.values()));
     }
 
     /// Sends SIGKILL, and returns a line for the journal.
-    String kill() throws InterruptedException {
-        Verify.verify(child.isAlive(), "%s", child.describe());
-        child.kill();
-        reader.join();
-        List<Operation> calls = subjects.values().stream().flatMap(ClientKill::callsOf).toList();
+    String kill() {
+        client.kill();
+        List<Operation> calls = subjects.stream().flatMap(ClientKill::callsOf).toList();
         return "the client is killed amid " + calls.stream().filter(Operation::isPending).count() + " of its " + calls.size() + " calls";
     }
 
@@ -88,7 +68,7 @@ final class ClientKill implements AutoCloseable {
         awaitHoldings(List.of());
         jobs.close();
         RehearsedStructure.User user = new RehearsedStructure.User(Plan.USERS + 1, observer, false, new SplittableRandom(0));
-        subjects.values().stream().filter(one -> one.upheavals.isEmpty()).forEach(one -> new Worker<>(one, user).checkAll());
+        subjects.stream().filter(one -> one.upheavals.isEmpty()).forEach(one -> new Worker<>(one, user).checkAll());
     }
 
     private void awaitHoldings(List<Holding> expected) {
@@ -104,7 +84,7 @@ final class ClientKill implements AutoCloseable {
                 }
             }
             // What has destroyed all other structures with as many replicas may have destroyed the job.
-            case DELIVERY -> subjects.values().stream().anyMatch(subject -> subject.upheavals.isEmpty())
+            case DELIVERY -> subjects.stream().anyMatch(subject -> subject.upheavals.isEmpty())
                     && Optional.ofNullable(RehearsedQueue.interruptibly(() ->
                             jobs.receive(Duration.ZERO))).map(Delivery::release).isEmpty();
             case SESSION -> {
@@ -117,6 +97,6 @@ final class ClientKill implements AutoCloseable {
 
     @Override
     public void close() {
-        child.close();
+        client.child.close();
     }
 }

@@ -27,7 +27,7 @@ final class Coverage {
 
     @Override
     public String toString() {
-        return Stream.concat(Stream.of(row("", Kind::toString)), Stream.of(Action.values())
+        return Stream.concat(Stream.of(row("", Kind::toString)), Action.drawn()
                 .map(action -> row(action.toString(), kind -> counts.row(action).getOrDefault(kind, 0).toString())))
                 .collect(Collectors.joining("\n"));
     }

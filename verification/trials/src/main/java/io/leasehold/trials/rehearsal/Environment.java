@@ -17,6 +17,10 @@ interface Environment extends Harness<Plan.Step>, AutoCloseable {
     default void prepare() {
     }
 
+    /// Comes after the last scene, before the application stops and reads all that the structures hold.
+    default void settle() {
+    }
+
     @Override
     void close();
 }

@@ -3,6 +3,7 @@ package io.leasehold.trials.rehearsal;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException.Effect;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
@@ -17,8 +18,12 @@ import java.util.stream.Stream;
 final class Excuses {
     /// Clients reconnect with a backoff, memory leaves its quarantine, and nodes take up changed files.
     static final long GRACE_NANOS = 5_000_000_000L;
+    /// No call lasts so long, and a soak would otherwise collect excuses without a bound.
+    private static final long MEMORY_NANOS = 3600_000_000_000L;
 
     private final List<Excuse> all = new CopyOnWriteArrayList<>();
+    /// Whether a client may lose its session or find the node full at any time, as beside a [Crew]. Its handles must go on.
+    volatile boolean isHarsh;
 
     private record Excuse(FailureExcuse harm, Span span) {
     }
@@ -30,6 +35,7 @@ final class Excuses {
     }
 
     void endAll() {
+        all.removeIf(excuse -> excuse.span.end() < Span.now() - MEMORY_NANOS);
         all.stream().map(Excuse::span).forEach(Span::finish);
     }
 
@@ -71,10 +77,21 @@ final class Excuses {
                     && failure.toString().contains("'" + subject.name + "' needs " + subject.replicas + " durable nodes");
             default -> false;
         };
-        if (!isExcused) {
+        if (!isExcused && !(isHarsh && fitsHarshRun(failure))) {
             throw new AssertionError(failure + ", which the schedule does not explain, in a call from " + call, failure);
         }
         return failure instanceof NoSuchNameException || failure instanceof NodeRestartedException
                 || failure instanceof LeaseExpiredException;
+    }
+
+    /// A conflict has a cause if the call has lost a lease before its timeout ended.
+    private static boolean fitsHarshRun(RuntimeException failure) {
+        return switch (failure) {
+            case NodeRestartedException _ -> false;
+            case NodeUnavailableException e -> e.effect() == Effect.NONE && e.isRetryable();
+            case LeaseConflictException e -> e.effect() == Effect.NONE && e.getCause() != null;
+            case CapacityException e -> e.effect() == Effect.NONE;
+            default -> failure instanceof OutcomeUnknownException;
+        };
     }
 }

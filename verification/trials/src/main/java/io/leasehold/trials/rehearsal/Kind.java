@@ -15,12 +15,12 @@ enum Kind {
     }
 
     RehearsedStructure<?> create(RehearsedStructure.Setting setting) {
-        return setting.name().startsWith(Plan.RECORDED) ? new RehearsedHistory(setting, this, false) : switch (this) {
+        return setting.name().startsWith(Plan.RECORDED) ? new RehearsedHistory(setting, HistoryShape.of(setting.name())) : switch (this) {
             case MAP -> setting.random().nextInt(3) == 0 ? new RehearsedExpiry(setting) : new RehearsedMap(setting, this);
             case CACHE, SORTED_MAP -> new RehearsedMap(setting, this);
             case QUEUE -> setting.random().nextInt(5) == 0 ? new RehearsedIdleQueue(setting) : new RehearsedQueue(setting);
             case WORK_QUEUE -> new RehearsedWorkQueue(setting);
-            case COUNTER -> new RehearsedHistory(setting, this, setting.random().nextInt(3) == 0);
+            case COUNTER -> new RehearsedHistory(setting, setting.random().nextInt(3) == 0 ? HistoryShape.MERGES : HistoryShape.COUNTER);
             case LOCK -> new RehearsedLock(setting);
             case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new RehearsedCells(setting, this);
         };

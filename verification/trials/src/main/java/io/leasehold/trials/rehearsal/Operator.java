@@ -1,7 +1,9 @@
 package io.leasehold.trials.rehearsal;
 
 import static io.leasehold.trials.rehearsal.Site.pass;
+import static java.util.Objects.requireNonNullElse;
 
+import com.google.common.base.Verify;
 import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rig.Directories;
@@ -42,6 +44,7 @@ final class Operator implements Environment {
     private final Journal journal;
     private final Repairs repairs;
     private final Neighbours neighbours;
+    private final Crew crew;
     private final AtomicInteger files = new AtomicInteger();
     private @Nullable ClientKill clientKill;
 
@@ -54,6 +57,8 @@ final class Operator implements Environment {
         subjects = application.subjects;
         repairs = new Repairs(site, upheavals, journal);
         neighbours = new Neighbours(site, journal);
+        crew = new Crew(site, repairs, application.recorded(), plan.seed());
+        application.excuses.isHarsh = site.deployment.hasCrew();
     }
 
     /// One address of a durable cluster suffices.
@@ -65,15 +70,16 @@ final class Operator implements Environment {
 
     @Override
     public Leasehold connectAsOperator() {
-        return site.connect(Credentials.OPERATOR);
+        return site.deployment.hasCrew() ? repairs.observer : site.connect(Credentials.OPERATOR);
     }
 
     @Override
     public void begin() throws IOException {
         repairs.mend();
-        List<RehearsedHistory> recorded =
-                subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(RehearsedHistory.class::cast).toList();
-        if (!recorded.isEmpty() && plan.scenes().stream().flatMap(List::stream).anyMatch(step -> step.action() == Action.KILL_CLIENT)) {
+        List<RehearsedHistory> recorded = application.recorded();
+        if (site.deployment.hasCrew()) {
+            crew.start();
+        } else if (!recorded.isEmpty() && plan.scenes().stream().flatMap(List::stream).anyMatch(it -> it.action() == Action.KILL_CLIENT)) {
             clientKill = new ClientKill(site, repairs.observer, recorded, plan.seed());
         }
     }
@@ -90,8 +96,11 @@ final class Operator implements Environment {
             repairs.destroy(found -> found.name().startsWith(Neighbours.PREFIX));
         }
         journal.note("the cluster is whole");
-        // The other scenes are followed at once, and so the next one meets members that are still catching up.
-        if (scene.getFirst().seed() % 2 == 0) {
+        if (site.deployment.hasCrew()) {
+            Verify.verify(journal.findings().isEmpty(), "a long run ends with its first finding");
+            crew.recover(scene);
+        } else if (scene.getFirst().seed() % 2 == 0) {
+            // The other scenes are followed at once, and so the next one meets members that are still catching up.
             new Signals(site).checkWhole(repairs.observer, false);
         }
         if (clientKill != null) {
@@ -103,7 +112,16 @@ final class Operator implements Environment {
     }
 
     @Override
+    public void settle() {
+        crew.rest();
+    }
+
+    @Override
     public void end() {
+        if (site.deployment.hasCrew()) {
+            crew.audit();
+            return;
+        }
         new Signals(site).checkWhole(repairs.observer, true);
         if (journal.findings().isEmpty() && plan.seed() % 3 == 0) {
             repairs.destroyAll();
@@ -113,6 +131,7 @@ final class Operator implements Environment {
     @Override
     public void close() {
         Optional.ofNullable(clientKill).ifPresent(ClientKill::close);
+        crew.close();
         site.close();
     }
 
@@ -122,9 +141,12 @@ final class Operator implements Environment {
         TestNode node = Plan.pick(site.nodes, random);
         RehearsedStructure<?> subject = Plan.pick(subjects, random);
         // Most faults are shorter than the timeouts of sessions and handles.
-        Duration time = Duration.ofMillis(random.nextInt(random.nextInt(4) == 0 ? 7000 : 1500));
+        Duration time = requireNonNullElse(step.time(), Duration.ofMillis(random.nextInt(random.nextInt(4) == 0 ? 7000 : 1500)));
         pass(Duration.ofMillis(random.nextInt(200)));
         journal.note(step + " begins, with node " + node.number() + " and " + time.toMillis() + " ms");
+        if (step.action() == Action.PAUSE || step.action() == Action.KILL) {
+            crew.waits.pause(Waits.NODE);
+        }
         switch (step.action()) {
             case REBALANCE -> hastily(random, "rebalance", "--wait", 20);
             case DRAIN -> takeOut(node, random, "drain", node.number(), "--wait", 20);
@@ -155,6 +177,7 @@ final class Operator implements Environment {
             case RESTART_ALL -> stop(site.nodes, random.nextBoolean(), time);
             case PAUSE -> during(time, node::pause, node::heal);
             case CUT -> during(time, node::cut, node::heal);
+            case HOLD -> during(time, site.relays.get(node.number())::hold, node::heal);
             case STRANGER -> stranger(node, time);
             case WRONG_CLOCK -> during(time.plusSeconds(2), () -> node.wallClock(
                     InstantSource.offset(InstantSource.system(), Duration.ofDays(random.nextBoolean() ? 1 : -1))), node::heal);
@@ -167,7 +190,12 @@ final class Operator implements Environment {
             case CLOSE_CLIENTS -> new ClosingClients(site, journal, neighbours.drawReplicas(random)).rehearse(random, time);
             case THROTTLE -> neighbours.uploadThroughSlowLinks(random, time);
             case CROWD -> neighbours.crowd(random, time);
-            case KILL_CLIENT -> journal.note(clientKill == null ? "the plan has no structure for a client" : clientKill.kill());
+            case KILL_CLIENT, PAUSE_CLIENT -> {
+                pass(site.deployment.crew().interval().multipliedBy(random.nextInt(100)).dividedBy(200));
+                journal.note(site.deployment.hasCrew() ? crew.strike(step.action(), time, random)
+                        : clientKill == null ? "the plan has no structure for a client" : clientKill.kill());
+            }
+            case TAKE_STOCK -> crew.takeStock();
             case ONE_WAY_CUT, BAD_DISK, POWER_LOSS -> throw new IllegalArgumentException(step + " needs the torture's nodes");
         }
     }

@@ -1,6 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
 import io.leasehold.rdma.Link;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// All that a seed has drawn. Most plans use few kinds and actions, since a run with all would spend its time in outages.
 ///
@@ -23,17 +25,26 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     /// @param isSecured whether they have TLS, tokens, a policy and quotas
     /// @param hasDisks whether they are those of the replicated torture, with simulated disks and a route from each to each
     /// @param release the class path of the earlier release that they run; empty for the present code
+    /// @param crew its client processes
     record Deployment(int nodes, boolean isDurable, boolean hasProcesses, Link link, int mebibytes, boolean isSecured, boolean hasDisks,
-            String release) {
+            String release, Crew.Terms crew) {
         static Deployment draw(RandomGenerator random, String release) {
             if (random.nextInt(30) == 0 && release.isEmpty()) {
-                return new Deployment(3, true, true, Link.TCP, 64, false, true, release);
+                return new Deployment(3, true, true, Link.TCP, 64, false, true, release, Crew.Terms.NONE);
             }
             // A process takes seconds to start, and one suffices to run out of heap or descriptors.
             boolean hasProcesses = random.nextInt(6) == 0;
             return new Deployment(pick(hasProcesses ? List.of(1, 1, 1, 1, 3) : List.of(1, 2, 3, 3, 3, 4), random), random.nextBoolean(),
                     hasProcesses || !release.isEmpty(), random.nextInt(4) == 0 ? Link.SHARED_MEMORY : Link.TCP,
-                    pick(List.of(32, 64), random), random.nextInt(6) == 0, false, release);
+                    pick(List.of(32, 64), random), random.nextInt(6) == 0, false, release, Crew.Terms.NONE);
+        }
+
+        static Deployment withCrew(int mebibytes, Crew.Terms crew) {
+            return new Deployment(1, false, true, Link.TCP, mebibytes, false, false, "", crew);
+        }
+
+        boolean hasCrew() {
+            return crew.clients() > 0;
         }
 
         boolean isOfRelease() {
@@ -56,7 +67,12 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     }
 
     /// @param seed draws its details
-    record Step(Action action, long seed) {
+    /// @param time how long its fault lasts, unless the seed draws that too
+    record Step(Action action, long seed, @Nullable Duration time) {
+        Step(Action action, long seed) {
+            this(action, seed, null);
+        }
+
         @Override
         public String toString() {
             return action.toString();
@@ -76,7 +92,7 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         // A few structures are busy enough to race, and many let each action meet most kinds.
         List<Structure> structures = IntStream.range(0, random.nextBoolean() ? random.nextInt(1, 4) : random.nextInt(5, 12))
                 .mapToObj(number -> drawStructure(pick(kinds, random), number, deployment, random)).toList();
-        List<Action> suitable = Stream.of(Action.values()).filter(action -> action.suits(deployment) && !action.placesOrders())
+        List<Action> suitable = Action.drawn().filter(action -> action.suits(deployment) && !action.placesOrders())
                 .flatMap(action -> Collections.nCopies(deployment.hasProcesses && action.wantsProcesses() ? 4 : 1, action).stream())
                 .toList();
         List<Action> actions = Stream.generate(() -> pick(suitable, random)).limit(random.nextInt(1, 6)).toList();
@@ -114,8 +130,8 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
     /// Adds a map, a queue and a counter with histories, and kills a client of theirs amid the first scene.
     private Plan withClientKill(RandomGenerator random) {
         int replicas = drawStructure(Kind.MAP, 0, deployment, random).replicas;
-        Stream<Structure> recorded = Stream.of(Kind.MAP, Kind.QUEUE, Kind.COUNTER)
-                .map(kind -> new Structure(kind, RECORDED + kind, replicas, random.nextLong()));
+        Stream<Structure> recorded = Stream.of(HistoryShape.MAP, HistoryShape.QUEUE, HistoryShape.COUNTER)
+                .map(shape -> shape.structure(replicas, random.nextLong()));
         List<Step> first = Stream.concat(scenes.getFirst().stream(), Stream.of(new Step(Action.KILL_CLIENT, random.nextLong()))).toList();
         return new Plan(seed, deployment, Stream.concat(structures.stream(), recorded).toList(),
                 Stream.concat(Stream.of(first), scenes.stream().skip(1)).toList());

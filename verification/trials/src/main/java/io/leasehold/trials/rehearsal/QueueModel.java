@@ -29,7 +29,10 @@ final class QueueModel {
     }
 
     synchronized Change add(int user, Collection<Long> ids, Duration delay) {
-        Change change = new Change(user);
+        return add(new Change(user), ids, delay);
+    }
+
+    synchronized Change add(Change change, Collection<Long> ids, Duration delay) {
         ids.forEach(id -> parcels.put(id, new Parcel(change, delay, new ArrayList<>())));
         return change;
     }

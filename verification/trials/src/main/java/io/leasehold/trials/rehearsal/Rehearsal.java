@@ -24,7 +24,7 @@ final class Rehearsal implements Harness<Plan.Step> {
     private Rehearsal(Plan plan, Path root, Coverage coverage, Journal journal) throws IOException {
         this.plan = plan;
         this.coverage = coverage;
-        application = new Application(plan, journal);
+        application = new Application(plan, journal, Application.TIMEOUTS);
         upheavals = new Upheavals(application.subjects);
         environment = plan.deployment().hasDisks() ? new TorturedNodes(plan, root, upheavals, journal)
                 : new Operator(plan, new Site(plan.deployment(), root, journal::note), application, upheavals, journal);
@@ -77,6 +77,7 @@ final class Rehearsal implements Harness<Plan.Step> {
             Await.until(TestCluster.LONG, "all excuses have lapsed", application.excuses::haveLapsed);
             application.awaitProgress();
         }
+        environment.settle();
         application.checkAll(environment.connectAsOperator());
         coverage.noteOperations(application.operations());
         clients.forEach(Leasehold::close);

@@ -1,11 +1,9 @@
 package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Stopwatch;
-import io.leasehold.rig.Directories;
+import io.leasehold.trials.driver.RunDirectory;
 import io.leasehold.trials.driver.TrialProcess;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.EnumSet;
 import java.util.Iterator;
@@ -13,10 +11,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.logging.FileHandler;
-import java.util.logging.Handler;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -29,8 +23,6 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {"0:it has found nothing", "1:a run has failed", "2:the command line is wrong"})
 final class RehearseMain implements Callable<Integer> {
-    // The JDK forgets the settings of a logger that nobody refers to.
-    private static final Logger LOG = Logger.getLogger("");
     private static final int SKIPS_MAX = 100_000;
 
     @Option(names = "--minutes", paramLabel = "N", defaultValue = "10",
@@ -44,7 +36,7 @@ final class RehearseMain implements Callable<Integer> {
             description = "how many runs it may spend on leaving steps out of a plan that has failed (default: ${DEFAULT-VALUE})")
     private int shortenings;
 
-    @Option(names = "--only", paramLabel = "ACTION", split = ",",
+    @Option(names = "--only", paramLabel = "ACTION", split = ",", completionCandidates = Drawn.class,
             description = "runs only the scenes with one of these actions, and skips seeds without any: ${COMPLETION-CANDIDATES}")
     private Set<Action> wanted = EnumSet.allOf(Action.class);
 
@@ -56,13 +48,20 @@ final class RehearseMain implements Callable<Integer> {
 
     private final Coverage coverage = new Coverage();
 
+    /// What `--only` can find in a seed's plan.
+    static final class Drawn implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Action.drawn().map(Action::toString).iterator();
+        }
+    }
+
     public static void main(String[] arguments) {
         TrialProcess.runCommand(new RehearseMain(), arguments);
     }
 
     @Override
     public Integer call() throws IOException {
-        Stream.of(LOG.getHandlers()).forEach(LOG::removeHandler);
         Stopwatch watch = Stopwatch.createStarted();
         int runs = 0;
         int failures = 0;
@@ -88,23 +87,8 @@ final class RehearseMain implements Callable<Integer> {
                 .findFirst().orElseThrow(() -> new IllegalArgumentException("no seed draws any of " + wanted + " for these nodes"));
     }
 
-    /// Runs a plan in a temporary directory, which stays if it fails.
     private Optional<String> run(Plan plan, Coverage counts) throws IOException {
-        Path root = Files.createTempDirectory("leasehold-rehearsal");
-        Handler log = new FileHandler(root.resolve("log").toString());
-        log.setFormatter(new SimpleFormatter());
-        LOG.addHandler(log);
-        Optional<String> failure;
-        try {
-            failure = Rehearsal.run(plan, root, counts, isVerbose ? IO::println : _ -> { });
-        } finally {
-            LOG.removeHandler(log);
-            log.close();
-        }
-        if (failure.isEmpty()) {
-            Directories.delete(root);
-        }
-        return failure.map(text -> text + "\n  the log and the nodes' files are in " + root);
+        return RunDirectory.use(root -> Rehearsal.run(plan, root, counts, isVerbose ? IO::println : _ -> { }));
     }
 
     /// Threads race, so a shorter plan that passes once may still have the fault.

@@ -3,7 +3,9 @@ package io.leasehold.trials.rehearsal;
 import io.leasehold.structures.Leasehold;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
@@ -28,6 +30,8 @@ abstract class RehearsedStructure<H extends AutoCloseable> {
     final Excuses excuses;
     final List<Upheaval> upheavals = new CopyOnWriteArrayList<>();
     final List<Thread> threads = new CopyOnWriteArrayList<>();
+    /// The threads that have seen [#isResting].
+    final Set<Thread> resting = ConcurrentHashMap.newKeySet();
     final LongAdder operations = new LongAdder();
     /// What a callback has found, which cannot throw to a user.
     volatile @Nullable AssertionError complaint;
@@ -80,6 +84,11 @@ abstract class RehearsedStructure<H extends AutoCloseable> {
     /// How many users it can have.
     int usersMax() {
         return Integer.MAX_VALUE;
+    }
+
+    /// The longest pause of a user between two calls.
+    long paceNanos(long usualNanos) {
+        return usualNanos;
     }
 
     /// When the call began whose outcome the next [#use] reports.

@@ -11,10 +11,13 @@ import io.leasehold.rig.TestNode;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Relay;
+import io.leasehold.trials.driver.TrialNodeMain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +34,8 @@ final class Site implements AutoCloseable {
     final Path root;
     final TestCluster cluster;
     final List<TestNode> nodes;
+    /// Those of the nodes, if the link is TCP.
+    final List<Relay> relays = new ArrayList<>();
     final Commands commands;
     final Optional<Credentials> credentials;
     /// The nodes that a command has tried to take out of the cluster.
@@ -52,7 +57,9 @@ final class Site implements AutoCloseable {
                 .options(usual -> policy.map(usual::withPolicy).orElse(usual)
                         .withDevice(usual.device().withLinks(deployment.link(), Link.TCP, Link.LOCAL)))
                 .settings(usual -> credentials.map(Credentials::ofNode).map(usual::tls).orElse(usual));
-        if (deployment.hasProcesses()) {
+        if (deployment.hasCrew()) {
+            cluster.logsIn(root).inProcesses(_ -> TrialNodeMain.jvm(deployment.crew().sessionTerm()));
+        } else if (deployment.hasProcesses()) {
             cluster.descriptors(DESCRIPTORS).logsIn(root).inProcesses(_ -> Jvm.of(Commands.MAIN).shortLived()
                     .options("-Xmx192m", "-XX:+ExitOnOutOfMemoryError").arguments("node")
                     .arguments(credentials.map(Credentials::optionsOfNode).orElse(List.of())));
@@ -63,7 +70,7 @@ final class Site implements AutoCloseable {
         }
         if (deployment.link() == Link.TCP) {
             for (TestNode node : nodes) {
-                node.advertiseRelay();
+                relays.add(node.advertiseRelay());
             }
         }
     }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Makes one user's calls of a [RehearsedStructure], and opens and closes its handles. For one thread.
@@ -26,9 +27,10 @@ final class Worker<H extends AutoCloseable> {
     /// Works until `isOver`, and then until a call succeeds or the structure is known to be lost.
     ///
     /// @param opensOften whether the user has a handle for only a few calls
-    void work(boolean opensOften, long paceNanos, BooleanSupplier isOver) {
+    void work(boolean opensOften, LongSupplier paceNanos, BooleanSupplier isOver) {
         for (boolean isDone = false; !isDone && subject.complaint == null;) {
             while (subject.isResting && !isOver.getAsBoolean()) {
+                subject.resting.add(Thread.currentThread());
                 Site.pass(Duration.ofMillis(50));
             }
             boolean isLast = isOver.getAsBoolean();
@@ -38,7 +40,7 @@ final class Worker<H extends AutoCloseable> {
                 subject.use(open(), user);
                 subject.operations.increment();
                 isDone = isLast;
-                LockSupport.parkNanos(isOver.getAsBoolean() ? 0 : user.random().nextLong(paceNanos));
+                LockSupport.parkNanos(isOver.getAsBoolean() ? 0 : user.random().nextLong(paceNanos.getAsLong()));
             } catch (InterruptedException | RehearsedStructure.CallbackFailure _) {
                 // The next call begins afresh.
             } catch (RuntimeException e) {

@@ -1,6 +1,9 @@
 package io.leasehold.trials.soak;
 
+import io.leasehold.trials.driver.Fault;
+import io.leasehold.trials.driver.RunDirectory;
 import io.leasehold.trials.driver.TrialProcess;
+import io.leasehold.trials.rehearsal.Soak;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,8 +66,8 @@ final class SoakMain implements Callable<Integer> {
         }
         int disturbances = (int) Math.ceil(minutes * 60 / INTERVAL.toSeconds());
         IO.println("soak with seed " + seed + ": " + disturbances + " disturbances, a node of " + nodeMebibytes + " MiB, provider soft");
-        Tally tally = Soak.run(new Plan(disturbances, INTERVAL, LONGEST_OUTAGE, nodeMebibytes, seed, losesWrites, directory), IO::println);
-        IO.println("wrote " + directory.resolve("soak.csv") + " and " + directory.resolve("soak.svg") + "\n\n" + tally.report());
-        return tally.hasFindings() ? CommandLine.ExitCode.SOFTWARE : CommandLine.ExitCode.OK;
+        IO.println("it writes " + directory.resolve("soak.csv") + " and " + directory.resolve("soak.svg"));
+        Soak soak = new Soak(disturbances, INTERVAL, LONGEST_OUTAGE, nodeMebibytes, seed, losesWrites ? Fault.LOST_WRITE : Fault.NONE);
+        return RunDirectory.report(root -> soak.run(root, directory, IO::println));
     }
 }

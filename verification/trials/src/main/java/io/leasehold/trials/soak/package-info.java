@@ -1,7 +1,4 @@
-/// The soak test: `bin/leasehold soak`.
-///
-/// The checker sends every operation to a client process and receives its response. It therefore knows the order of all invocations
-/// and responses, and which operations a killed client had in flight, without keeping a history.
+/// The command line of the soak, which is a plan of the rehearsal.
 @NullMarked
 package io.leasehold.trials.soak;
 

@@ -156,6 +156,14 @@ final class ModelsTest {
         assertThat(excused(subject, later, later)).as("a new handle, when no remains block the name").isEmpty();
     }
 
+    @Test
+    void besideACrewACallMayMeetALostSessionOrAFullNode_butItsHandleMustGoOn() {
+        excuses.isHarsh = true;
+        assertThat(excused(Kind.COUNTER.create(setting(0, RehearsedStructure.PATIENT)), 0, Span.now()))
+                .map(failure -> failure.getClass().getSimpleName())
+                .containsExactly("NodeUnavailableException", "CapacityException", "OutcomeUnknownException");
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"QUEUE", "WORK_QUEUE"})
     void oneAbsentNodeExcusesNoCallOfThreeReplicas(Kind kind) {
@@ -167,14 +175,14 @@ final class ModelsTest {
     @ParameterizedTest
     @CsvSource({"MAP, PUT, not linearizable", "QUEUE, ENQUEUE, empty", "COUNTER, FETCH_AND_ADD, not linearizable"})
     void aHistoryOutlastsADestroyAndCallsInDoubt_butNotOneLostWrite(Kind kind, Operation.Kind write, String finding) {
-        RehearsedHistory subject = new RehearsedHistory(setting(0, TestCluster.LONG), kind, false);
+        RehearsedHistory subject = new RehearsedHistory(setting(0, TestCluster.LONG), HistoryShape.valueOf(kind.name()));
         try (Leasehold client = Leasehold.embedded()) {
             RehearsedStructure.User user = new RehearsedStructure.User(0, client, false, new SplittableRandom(0));
             subject.history.call(0, write, "old", subject.open(user).calls());
             subject.upheavals.add(shake(null));
             assertThat(client.destroy(subject.name)).isTrue();
             upheavals.getLast().complete();
-            RehearsedHistory.Target target = subject.open(user);
+            HistoryTarget target = subject.open(user);
             for (int i = 0; i < 100; i++) {
                 String key = "doubtful " + i;
                 assertThatThrownBy(() -> subject.history.call(0, write, key, call -> {

@@ -1,10 +1,9 @@
-package io.leasehold.trials;
+package io.leasehold.trials.driver;
 
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeCounts;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rig.Child;
-import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
 import io.leasehold.testsupport.Jvm;
 import java.time.Duration;
@@ -19,10 +18,9 @@ public final class TrialNodeMain {
     private TrialNodeMain() {
     }
 
-    /// Starts one, at which a session lives for `sessionTerm` without a heartbeat.
-    public static TestCluster start(long mebibytes, Duration sessionTerm) {
-        return TestCluster.inMemory(1).memory(mebibytes << 20)
-                .inProcesses(_ -> Child.small(Jvm.of(TrialNodeMain.class)).arguments(List.of("--session-term", sessionTerm))).startAll();
+    /// The JVM of one at which a session lives for `sessionTerm` without a heartbeat.
+    public static Jvm jvm(Duration sessionTerm) {
+        return Child.small(Jvm.of(TrialNodeMain.class)).arguments(List.of("--session-term", sessionTerm));
     }
 
     public static void main(String[] arguments) {

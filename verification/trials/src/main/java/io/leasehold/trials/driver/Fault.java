@@ -1,7 +1,7 @@
-package io.leasehold.trials;
+package io.leasehold.trials.driver;
 
 /// What is wrong on purpose, to show that the torture notices.
-enum Fault {
+public enum Fault {
     /// Nothing.
     NONE,
     /// Clients note that an element is in a queue before they put it there.
@@ -9,5 +9,7 @@ enum Fault {
     /// What a bout leaves at the node is not given back.
     LEAK,
     /// The time for which a client is stopped counts as that of a survivor.
-    STALL
+    STALL,
+    /// Clients note that they have set a key, and skip one such write in ten.
+    LOST_WRITE
 }
