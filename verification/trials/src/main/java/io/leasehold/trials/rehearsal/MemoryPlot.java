@@ -32,8 +32,8 @@ final class MemoryPlot {
                 points(samples, Sample::liveBytes, seconds, nodeBytes));
     }
 
-    private static String points(List<Sample> samples, ToLongFunction<Sample> bytes, double seconds, double nodeBytes) {
+    private static String points(List<Sample> samples, ToLongFunction<Sample> bytes, double seconds, long nodeBytes) {
         return samples.stream().map(sample -> String.format(Locale.ROOT, "%.1f,%.1f", WIDTH * sample.seconds / seconds,
-                HEIGHT * (1 - bytes.applyAsLong(sample) / nodeBytes))).collect(Collectors.joining(" "));
+                HEIGHT * (1 - bytes.applyAsLong(sample) / (double) nodeBytes))).collect(Collectors.joining(" "));
     }
 }

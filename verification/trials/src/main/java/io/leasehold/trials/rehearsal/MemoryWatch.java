@@ -41,21 +41,24 @@ final class MemoryWatch implements AutoCloseable {
         long limitBytes = sample(crew) + (long) (LEFTOVER_SHARE_MAX * nodeBytes);
         Future<?> sampling = timer.scheduleWithFixedDelay(() -> sample(crew), 1, 1, TimeUnit.SECONDS);
         return () -> {
-            if (!sampling.cancel(false)) {
-                throw new AssertionError("the sampling has failed", sampling.exceptionNow());
-            }
             if (crew.terms.fault() != Fault.LEAK) {
                 crew.empty();
             }
-            long usedBytes = Replicas.poll(() -> sample(crew), _ -> false, "the node uses at most " + limitBytes + " bytes again",
-                    bytes -> bytes <= limitBytes);
-            progress.accept("all data is removed, and the node uses " + usedBytes + " bytes; the limit is " + limitBytes);
+            Replicas.poll(() -> usedBytes(crew), _ -> false, "the node uses at most " + limitBytes + " bytes", used -> used <= limitBytes);
+            if (!sampling.cancel(false)) {
+                throw new AssertionError("the sampling has failed", sampling.exceptionNow());
+            }
+            progress.accept("all data is removed, and the node uses " + sample(crew) + " bytes; the limit is " + limitBytes);
         };
     }
 
-    /// Returns all bytes that the node cannot allocate, including those in quarantine. It blocks while the node is paused.
+    /// All bytes that the node cannot allocate, including those in quarantine. It blocks while the node is paused.
+    private synchronized long usedBytes(Crew crew) {
+        return nodeBytes - Long.parseLong(crew.node().ask(TrialNodeMain.FREE_BYTES));
+    }
+
     private synchronized long sample(Crew crew) {
-        long usedBytes = nodeBytes - Long.parseLong(crew.node().ask(TrialNodeMain.FREE_BYTES));
+        long usedBytes = usedBytes(crew);
         long liveBytes = crew.subjects.stream().mapToLong(RehearsedHistory::liveBytes).sum();
         double seconds = (Span.now() - begin) / 1e9;
         // A full plot loses every other sample, one at a time from the oldest on.

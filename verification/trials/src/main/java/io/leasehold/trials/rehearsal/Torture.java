@@ -31,7 +31,7 @@ public record Torture(int rounds, int roundsPerBout, int clients, long seed, Fau
     private static final int CLIENTS_MAX = 100;
     private static final int NODE_MEBIBYTES = 512;
 
-    /// @throws IllegalArgumentException with a message that begins with the name of the wrong setting
+    /// Checks the numbers. The message of a refusal begins with the name of the wrong one.
     public Torture {
         Preconditions.checkArgument(rounds >= 1, "rounds %s is less than 1", rounds);
         Preconditions.checkArgument(clients >= CLIENTS_MIN && clients <= CLIENTS_MAX, "clients %s is outside %s to %s", clients,
