@@ -2,6 +2,7 @@ package io.leasehold.replication.disk;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.rdma.internal.shared.HostSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -60,6 +61,9 @@ public final class DataDirectory implements AutoCloseable {
     public static DataDirectory open(Path path, int node, RandomGenerator random) {
         try {
             Path root = create(path.toAbsolutePath()).toRealPath();
+            if (HostSystem.isWindows()) {
+                LOG.log(Level.WARNING, "on Windows the names of files cannot be synced, so {0} may not survive a power cut", root);
+            }
             if (!Files.exists(root.resolve(IDENTITY))) {
                 requireEmpty(root);
             }
@@ -168,9 +172,14 @@ public final class DataDirectory implements AutoCloseable {
 
     /// Gives a file new contents, atomically and durably.
     static void replace(Path file, byte[] bytes) throws IOException {
+        rename(draft(file, bytes), file);
+    }
+
+    /// Writes and syncs a file that is to take the place of `file`.
+    static Path draft(Path file, byte[] bytes) throws IOException {
         Path draft = Files.write(file.resolveSibling(file.getFileName() + ".new"), bytes);
         sync(draft);
-        rename(draft, file);
+        return draft;
     }
 
     /// Renames a file, atomically and durably.
@@ -192,9 +201,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /// Forces a file, or the names in a directory, to the disk.
     public static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path)) {
-            channel.force(true);
-        }
+        HostSystem.force(path);
     }
 
     /// The entries of a directory by name; none if it is missing.

@@ -2,6 +2,7 @@ package io.leasehold.replication.disk;
 
 import com.google.common.base.Preconditions;
 import com.google.common.hash.Hashing;
+import io.leasehold.rdma.internal.shared.HostSystem;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.io.IOException;
@@ -63,7 +64,14 @@ public record ProvenanceFile(boolean isCopy, boolean isInPlace, byte[] contents)
         // Where a file system keeps no birth time, Java gives this time in its place.
         Files.setLastModifiedTime(draft, created);
         DataDirectory.sync(draft);
-        DataDirectory.rename(draft, root.resolve(NAME));
+        FileTime born = birthOf(draft);
+        Path file = root.resolve(NAME);
+        DataDirectory.rename(draft, file);
+        // Windows may give a file the birth time of the one that has just had its name, and the next start would take it for a copy.
+        if (HostSystem.isWindows() && !birthOf(file).equals(born)) {
+            Files.setAttribute(file, "creationTime", born);
+            DataDirectory.sync(file);
+        }
     }
 
     private static int checksumOf(byte[] body) {
@@ -71,7 +79,11 @@ public record ProvenanceFile(boolean isCopy, boolean isInPlace, byte[] contents)
     }
 
     private static String stampOf(Path file) throws IOException {
-        return unixAttribute(file, "ino") + "@" + Files.readAttributes(file, BasicFileAttributes.class).creationTime().toMillis();
+        return unixAttribute(file, "ino") + "@" + birthOf(file).toMillis();
+    }
+
+    private static FileTime birthOf(Path file) throws IOException {
+        return Files.readAttributes(file, BasicFileAttributes.class).creationTime();
     }
 
     /// Empty if the kernel has no id.

@@ -5,6 +5,7 @@ import java.io.RandomAccessFile;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -199,9 +200,14 @@ public final class Watermark implements AutoCloseable {
         }
     }
 
-    private synchronized void reopen() throws IOException {
+    /// Windows replaces no file that is open.
+    private synchronized void replaceBy(Path draft) throws IOException {
         file.close();
-        file = new RandomAccessFile(path.toFile(), "rw");
+        try {
+            Files.move(draft, path, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            file = new RandomAccessFile(path.toFile(), "rw");
+        }
         write();
     }
 
@@ -213,8 +219,8 @@ public final class Watermark implements AutoCloseable {
                     return;
                 }
             }
-            DataDirectory.replace(path, mark().encode());
-            reopen();
+            replaceBy(DataDirectory.draft(path, mark().encode()));
+            DataDirectory.sync(DataDirectory.parentOf(path));
             LOG.log(Level.WARNING, "the watermark {0} was damaged or missing, and is rewritten", path);
         }
     }

@@ -1,6 +1,7 @@
 package io.leasehold.tools.dump;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.rdma.internal.shared.HostSystem;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
 import java.io.IOException;
@@ -61,9 +62,11 @@ public final class Dumper {
         Preconditions.checkArgument(replaces || earlier.isEmpty(), "%s exists; add --force to replace it", file);
         Path draft = Files.createTempFile(directory, ".dump", ".partial");
         draft.toFile().deleteOnExit();
-        try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
-            write(Channels.newOutputStream(channel), directory);
-            channel.force(true);
+        try {
+            try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
+                write(Channels.newOutputStream(channel), directory);
+                channel.force(true);
+            }
             if (!progress.gaps().isEmpty() && !versionOf(target).isEmpty()) {
                 target = directory.resolve(target.getFileName() + ".incomplete");
                 earlier = versionOf(target);
@@ -73,8 +76,8 @@ public final class Dumper {
             Files.deleteIfExists(draft);
         }
         // Until then, a power cut may undo the rename.
-        try (FileChannel names = FileChannel.open(directory)) {
-            names.force(true);
+        try {
+            HostSystem.force(directory);
         } catch (IOException e) {
             throw new IOException(target + " is written, but may not survive a power cut, since its directory cannot be synced: " + e, e);
         }
@@ -101,7 +104,9 @@ public final class Dumper {
         } catch (FileSystemException | UnsupportedOperationException _) {
             // The name is taken, or the file system has no links.
         }
-        try (FileChannel old = Files.isWritable(target) ? FileChannel.open(target, StandardOpenOption.WRITE) : null) {
+        // Windows replaces no file that is open.
+        boolean canLock = Files.isWritable(target) && !HostSystem.isWindows();
+        try (FileChannel old = canLock ? FileChannel.open(target, StandardOpenOption.WRITE) : null) {
             lock(old);
             List<Object> found = versionOf(target);
             if (!found.isEmpty() && !found.equals(expected)) {

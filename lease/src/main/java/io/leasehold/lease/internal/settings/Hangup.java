@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.settings;
 
+import io.leasehold.rdma.internal.shared.HostSystem;
 import java.lang.System.Logger.Level;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
@@ -13,10 +14,13 @@ public final class Hangup {
     private Hangup() {
     }
 
-    /// Has each signal run `action` on a new thread.
+    /// Has each signal run `action` on a new thread. Windows has no such signal.
     ///
     /// `sun.misc.Signal` is the JDK's only means. Naming it in source draws a warning that cannot be suppressed, hence the reflection.
     public static void handle(Runnable action) {
+        if (HostSystem.isWindows()) {
+            return;
+        }
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");

@@ -25,6 +25,7 @@ public final class Disk {
     private static final int HUNG_DIRECTORIES = 3;
     private static final int FAILING = 4;
     private static final int FULL = 5;
+    private static final int WINDOWS = 6;
     private static final long FAULT = 0;
     private static final long AMOUNT = 4;
     private static final long HITS = 8;
@@ -95,6 +96,11 @@ public final class Disk {
     /// Makes each write fail with ENOSPC that would lengthen a file.
     public void fill() {
         set(FULL, 0);
+    }
+
+    /// Makes each sync of a directory fail, each of a file that is open only for reading, and each rename over an open file.
+    public void refuseAsWindows() {
+        set(WINDOWS, 0);
     }
 
     /// Ends the fault.

@@ -22,7 +22,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum fault { NONE, SLOW, HUNG, HUNG_DIRECTORIES, FAILING, FULL };
+enum fault { NONE, SLOW, HUNG, HUNG_DIRECTORIES, FAILING, FULL, WINDOWS };
 enum { SLOTS = 1024, POLL_MICROS = 2000 };
 
 /* The file `control`. The amount is the delay of SLOW in milliseconds, or how many syncs HUNG still lets pass. */
@@ -132,7 +132,8 @@ static off_t note_names(const char *path) {
 /* Makes a sync suffer the fault that is set, and returns whether it succeeds. */
 static bool suffer(bool is_directory) {
     int fault = control->fault;
-    if (fault == NONE || fault == FULL || (fault == HUNG && control->amount-- > 0) || (fault == HUNG_DIRECTORIES && !is_directory)) {
+    if (fault == NONE || fault == FULL || fault == WINDOWS || (fault == HUNG && control->amount-- > 0)
+            || (fault == HUNG_DIRECTORIES && !is_directory)) {
         return true;
     }
     control->hits++;
@@ -191,7 +192,9 @@ static bool sync_file(int fd, ino_t inode) {
 int fsync(int fd) {
     struct stat status;
     if (!is_ours(fd, &status)) return syscall(SYS_fsync, fd);
-    if (S_ISDIR(status.st_mode) ? sync_directory(fd, status.st_ino) : sync_file(fd, status.st_ino)) return 0;
+    /* A directory too is open only for reading. */
+    if (control->fault == WINDOWS && (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY) control->hits++;
+    else if (S_ISDIR(status.st_mode) ? sync_directory(fd, status.st_ino) : sync_file(fd, status.st_ino)) return 0;
     errno = EIO;
     return -1;
 }
@@ -249,10 +252,28 @@ static bool find_parent(int directory, const char *name, char parent[PATH_MAX]) 
     return realpath(dirname(path), parent) && is_inside(parent);
 }
 
+static bool is_open(const char *path) {
+    struct stat file, held;
+    bool is_found = false;
+    if (stat(path, &file) != 0) return false;
+    DIR *descriptors = opendir("/proc/self/fd");
+    require(descriptors != NULL, "list the open files");
+    for (struct dirent *entry; !is_found && (entry = readdir(descriptors));) {
+        is_found = fstatat(dirfd(descriptors), entry->d_name, &held, 0) == 0 && held.st_dev == file.st_dev && held.st_ino == file.st_ino;
+    }
+    closedir(descriptors);
+    return is_found;
+}
+
 int rename(const char *from, const char *to) {
     char source[PATH_MAX], target[PATH_MAX];
     struct stat left, entered;
     if (!find_parent(AT_FDCWD, from, source) || !find_parent(AT_FDCWD, to, target)) return renameat(AT_FDCWD, from, AT_FDCWD, to);
+    if (control->fault == WINDOWS && is_open(to)) {
+        control->hits++;
+        errno = EACCES;
+        return -1;
+    }
     pthread_mutex_lock(&naming);
     note_names(source);
     off_t version = note_names(target);
