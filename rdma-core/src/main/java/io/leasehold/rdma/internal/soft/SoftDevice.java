@@ -142,7 +142,9 @@ final class SoftDevice implements RdmaDevice, SoftwareDevice {
                 throw new RdmaException(RdmaError.INVALID_ARGUMENT, "the shared-memory link is not possible here: " + e
                         + "; name another directory, or allow another link", e);
             }
-            LOG.log(System.Logger.Level.INFO, "the shared-memory link is not used: {0}", e.toString());
+            // On a system that never has the link, each command would say so.
+            LOG.log(Futex.isAvailable() ? System.Logger.Level.INFO : System.Logger.Level.DEBUG, "the shared-memory link is not used: {0}",
+                    e.toString());
             return null;
         }
     }
