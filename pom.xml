@@ -36,6 +36,7 @@
 
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
+    <javac.strictness>-Werror</javac.strictness>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed time stamp in the jars makes two builds of one commit identical. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -144,12 +145,12 @@
         <plugin><artifactId>maven-source-plugin</artifactId><version>3.4.0</version></plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
 
-        <!-- Maven may run on 17; everything is compiled and tested by JDK 25. -->
+        <!-- Maven may run on 17; everything is compiled and tested by JDK 25 or newer. -->
         <plugin>
           <artifactId>maven-toolchains-plugin</artifactId>
           <version>3.3.0</version>
           <executions><execution><goals><goal>select-jdk-toolchain</goal></goals></execution></executions>
-          <configuration><version>[25,26)</version></configuration>
+          <configuration><version>[25,)</version></configuration>
         </plugin>
 
         <plugin>
@@ -160,7 +161,7 @@
             <!-- requires-automatic: spymemcached has no module descriptor. -->
             <compilerArgs>
               <arg>-Xlint:all,-processing,-requires-automatic</arg>
-              <arg>-Werror</arg>
+              <arg>${javac.strictness}</arg>
               <!-- A Maven on another JDK forks a javac that lives for seconds, too short to gain from the optimising compiler. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
@@ -237,8 +238,14 @@
 
   <profiles>
     <profile>
+      <!-- A newer javac has warnings that nobody here has seen, and those must not stop a user's build. -->
+      <id>untested-jdk</id>
+      <activation><jdk>[26,)</jdk></activation>
+      <properties><javac.strictness>-Xlint:-options</javac.strictness></properties>
+    </profile>
+    <profile>
       <id>maven-on-another-jdk</id>
-      <activation><jdk>!25</jdk></activation>
+      <activation><jdk>(,25)</jdk></activation>
       <build><plugins><plugin><artifactId>maven-toolchains-plugin</artifactId></plugin></plugins></build>
     </profile>
     <profile>

@@ -34,8 +34,8 @@ cut_off() {
     netns) ip -n "$name-switch" link set "$1" nomaster ;;
     loopback) on_host "$1" signal STOP ;;
     ssh)
-      mapfile -t addresses < <(others "$1")
-      on_host "$1" cut "${addresses[@]}"
+      read -r -d '' -a addresses < <(others "$1") || true
+      on_host "$1" cut ${addresses[@]+"${addresses[@]}"}
       ;;
   esac
 }

@@ -21,14 +21,15 @@ failed=0
 
 # remove_remote HOST: on another machine.
 remove_remote() {
-  local remote
+  local remote word
   remote=$(cat "$state/hosts/$1/remote" 2>/dev/null) || return 0
   if [[ -e "$state/hosts/$1/slow" ]] && ! on_host "$1" quicken "$(peer_of "$1")"; then
     say "$1 is still slow: there, remove netem with 'tc qdisc delete dev DEVICE root'" >&2
     failed=1
   fi
-  if ! by_ssh "$1" "set -e; if [ -x ${remote@Q}/host.sh ]; then ${remote@Q}/host.sh heal; ${remote@Q}/host.sh end; fi
-      rm -rf ${remote@Q}; rmdir -p \"\$(dirname ${remote@Q})\" 2>/dev/null || true"; then
+  word=$(quoted "$remote")
+  if ! by_ssh "$1" "set -e; if [ -x $word/host.sh ]; then $word/host.sh heal; $word/host.sh end; fi
+      rm -rf $word; rmdir -p \"\$(dirname $word)\" 2>/dev/null || true"; then
     say "$1 is not cleared: ssh to '$(host_field "$1" 3)' failed; there, end what carries LEASEHOLD_HOST_DIR=$remote in its" \
       "environment, and remove $remote" >&2
     failed=1
@@ -37,10 +38,16 @@ remove_remote() {
 
 # end_local: every process of this cluster on this machine, in whatever namespace; they carry its directory in their environment.
 end_local() {
-  local found end=$((SECONDS + patience_seconds))
+  local found agent end=$((SECONDS + patience_seconds))
+  if [[ "$OSTYPE" != linux* ]]; then
+    for agent in "$state"/hosts/*/host.sh; do
+      if [[ -x "$agent" ]] && ! "$agent" end; then failed=1; fi
+    done
+    return
+  fi
   while found=$({ grep -lszE -- "^LEASEHOLD_HOST_DIR=$state/hosts/" /proc/[0-9]*/environ || true; } | cut -d/ -f3) && [[ -n "$found" ]]; do
     if ((SECONDS > end)); then
-      say "these processes do not end: $(paste -sd ' ' <<<"$found")" >&2
+      say "these processes do not end: $(paste -sd ' ' - <<<"$found")" >&2
       failed=1
       return
     fi
@@ -96,7 +103,8 @@ main() {
   remove_networks
   ((failed == 0)) || fail "something of the cluster '$name' is left, see above; run this again"
   rm -rf "$state"
-  rmdir --ignore-fail-on-non-empty "$cluster_dir/state"
+  # Another cluster may be there.
+  rmdir "$cluster_dir/state" 2>/dev/null || true
   say "nothing is left of the cluster '$name'"
 }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What is to be done on a host of a cluster, where this file has been copied to; the other scripts call it. Programs that it
 # starts carry a mark in their environment, which their children inherit: so all of them are found, and nothing else.
+# That takes Linux. Elsewhere each program leads a process group, and those in it are found while the program lives.
 set -euo pipefail
 
 dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd -P)
@@ -30,9 +31,37 @@ init() {
   wait
 }
 
+is_linux() { [[ "$OSTYPE" = linux* ]]; }
+
+# start_time PID: with its number, this names a process for good.
+start_time() { LC_ALL=C TZ=UTC ps -o lstart= -p "$1"; }
+
+# lead_group RUN WORD...: in the background, as `$!`.
+lead_group() {
+  set -m
+  env "$mark" "${@:2}" </dev/null &
+  set +m
+  # It may have ended already.
+  start_time $! >"$dir/group.$1.$!" || true
+}
+
+# group_members [RUN]
+group_members() {
+  local note
+  for note in "$dir/group.${1:+$1.}"*; do
+    if [[ -s "$note" && "$(start_time "${note##*.}")" = "$(<"$note")" ]]; then
+      ps -A -o pid= -o pgid= -o stat= | awk -v group="${note##*.}" '$2 == group && $3 !~ /^Z/ { print $1 }'
+    fi
+  done
+}
+
 # programs [RUN]: the processes that were started here, all or those of one run; not the first of a namespace.
 programs() {
   local pid pattern=$mark
+  if ! is_linux; then
+    group_members "$@"
+    return
+  fi
   if (($# > 0)); then pattern=LEASEHOLD_RUN=$1; fi
   { grep -lszxF -- "$pattern" /proc/[0-9]*/environ || true; } | while IFS=/ read -r _ _ pid _; do
     if ((pid != 1)) && grep -qszxF -- "$mark" "/proc/$pid/environ"; then printf '%s\n' "$pid"; fi
@@ -43,7 +72,7 @@ programs() {
 end() {
   local found limit=$((SECONDS + end_seconds))
   while found=$(programs "$@") && [[ -n "$found" ]]; do
-    ((SECONDS < limit)) || fail "these processes do not end: $(paste -sd ' ' <<<"$found")"
+    ((SECONDS < limit)) || fail "these processes do not end: $(paste -sd ' ' - <<<"$found")"
     # One may have ended by itself meanwhile.
     xargs kill -KILL <<<"$found" 2>/dev/null || true
     sleep 0.05
@@ -73,7 +102,11 @@ start() {
   local words
   resolve "${@:2}"
   cd "$dir"
-  env "$mark" setsid "${words[@]}" >"$dir/$1.log" 2>&1 </dev/null &
+  if is_linux; then
+    env "$mark" setsid "${words[@]}" >"$dir/$1.log" 2>&1 </dev/null &
+  else
+    lead_group "$1" "${words[@]}" >"$dir/$1.log" 2>&1
+  fi
 }
 
 # run RUN WORD...: to its end; it says what it says to whoever called.
@@ -81,7 +114,9 @@ run() {
   local words
   resolve "${@:2}"
   cd "$dir"
-  exec env "$mark" "LEASEHOLD_RUN=$1" setsid --wait "${words[@]}" </dev/null
+  if is_linux; then exec env "$mark" "LEASEHOLD_RUN=$1" setsid --wait "${words[@]}" </dev/null; fi
+  lead_group "$1" "${words[@]}"
+  wait $!
 }
 
 # do_here WORD...: any command.
@@ -93,7 +128,11 @@ do_here() {
 
 # connects ADDRESS PORT: whether somebody listens there.
 # shellcheck disable=SC2016
-connects() { timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' connects "$1" "$2"; }
+connects() {
+  local limit=(env)
+  if is_linux; then limit=(timeout 2); fi
+  "${limit[@]}" bash -c 'exec 3<>"/dev/tcp/$1/$2"' connects "$1" "$2"
+}
 
 # with_rights COMMAND...: as root, by sudo if need be.
 with_rights() {
@@ -107,7 +146,11 @@ with_rights() {
 }
 
 # signal NAME: to all programs.
-signal() { programs | xargs -r kill "-$1"; }
+signal() {
+  local found
+  found=$(programs)
+  if [[ -n "$found" ]]; then xargs kill "-$1" <<<"$found"; fi
+}
 
 # cut ADDRESS...: drops all traffic with these addresses, but for ssh.
 cut() {

@@ -72,7 +72,7 @@ parse_words() {
         "$usage"
         exit 0
         ;;
-      --restore) words=(--restore "${words[@]}") ;;
+      --restore) words=(--restore ${words[@]+"${words[@]}"}) ;;
       -*) refuse "unknown word '$1'" ;;
       *) words+=("$1") ;;
     esac
@@ -96,7 +96,7 @@ host_field() { awk -v host="$1" -v column="$2" '$1 == host { print $column }' "$
 # require_host HOST: refuses what is no host of the cluster.
 require_host() {
   host_names | grep -xF -- "$1" >/dev/null ||
-    refuse "there is no host '$1' in the cluster '$name'; its hosts are: $(host_names | paste -sd ' ')"
+    refuse "there is no host '$1' in the cluster '$name'; its hosts are: $(host_names | paste -sd ' ' -)"
 }
 
 # host_dir HOST: the directory that belongs to a host, as the host sees it.
@@ -120,6 +120,13 @@ is_marked() { { tr '\0' '\n' <"/proc/$1/environ"; } 2>/dev/null | grep -xF "LEAS
 # peer_of HOST: the address of another.
 peer_of() { awk -v own="$(host_field "$1" 2)" '$2 != own { print $2; exit }' "$state/host-list"; }
 
+# quoted WORD...: as a shell reads them.
+quoted() {
+  local text
+  text=$(printf '%q ' "$@")
+  printf '%s\n' "${text% }"
+}
+
 # by_ssh HOST WORD...: runs a command there, each word as it is.
 by_ssh() {
   # shellcheck disable=SC2086
@@ -137,7 +144,7 @@ on_host() {
       nsenter --target "$space" --mount --uts --ipc --net --pid -- "$agent" "$@"
       ;;
     loopback) "$agent" "$@" ;;
-    ssh) by_ssh "$host" "${agent@Q}" "${@@Q}" ;;
+    ssh) by_ssh "$host" "$(quoted "$agent" "$@")" ;;
   esac
 }
 
@@ -178,8 +185,8 @@ make_host() {
     fail "ssh does not reach $host: 'ssh $(host_field "$host" 3) true' must work without a password; see hosts.conf"
   remote=$remote/.cache/leasehold-cluster/$name/$host
   printf '%s\n' "$remote" >"$state/hosts/$host/remote"
-  by_ssh "$host" "mkdir -p ${remote@Q}"
-  tar -C "$cluster_dir" -c host.sh -C "$root/bin/lib" jdk.sh | by_ssh "$host" "tar -C ${remote@Q} -x"
+  by_ssh "$host" "mkdir -p $(quoted "$remote")"
+  tar -C "$cluster_dir" -cf - host.sh -C "$root/bin/lib" jdk.sh | by_ssh "$host" "tar -C $(quoted "$remote") -xf -"
 }
 
 # make_network HOST: a network namespace with the host's address, plugged into the switch.
@@ -219,7 +226,7 @@ make_space() {
 # host_log HOST FILE: what is in a log of the host, if there is one.
 host_log() {
   if [[ "$kind" = ssh ]]; then
-    by_ssh "$1" "cat $(printf '%q' "$(host_dir "$1")/$2") 2>/dev/null" || true
+    by_ssh "$1" "cat $(quoted "$(host_dir "$1")/$2") 2>/dev/null" || true
   else
     cat "$state/hosts/$1/$2" 2>/dev/null || true
   fi
@@ -243,7 +250,8 @@ give_programs() {
   done
   if [[ -e "$examples_text" ]]; then ln -s "$examples_text" "$stage/text"; fi
   # Over what is there: a JVM that runs goes on with the files that it has open.
-  tar -C "$stage" -chz . | by_ssh "$host" "rm -rf ${remote@Q} && mkdir ${remote@Q} && tar -C ${remote@Q} -xz" ||
+  remote=$(quoted "$remote")
+  tar -C "$stage" -chzf - . | by_ssh "$host" "rm -rf $remote && mkdir $remote && tar -C $remote -xzf -" ||
     fail "the programs cannot be sent to $host"
   rm -rf "$stage"
   (IFS=:; printf '%s\n' "${staged[*]}")
@@ -318,7 +326,7 @@ node_serves() { host_log "$1" node.log | grep -E '^leasehold node [0-9]+ at ' >/
 # put_conf HOST: tells a host where the memcached is.
 put_conf() {
   if [[ "$kind" = ssh ]]; then
-    by_ssh "$1" "cat >$(printf '%q' "$(host_dir "$1")/memcached.conf")" <"$conf"
+    by_ssh "$1" "cat >$(quoted "$(host_dir "$1")/memcached.conf")" <"$conf"
   else
     cp "$conf" "$state/hosts/$1/memcached.conf"
   fi

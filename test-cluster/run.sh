@@ -34,8 +34,8 @@ find_class() {
   local path=${1//.//}.java found
   [[ "$1" =~ ^[A-Za-z_][A-Za-z0-9_.]*$ ]] || refuse "'$1' is no name of a class"
   found=$(cd "$root" && find {.,./verification}/*/src/{main,test}/java -path "*/$path" 2>/dev/null | sort)
-  [[ -n "$found" ]] || refuse "there is no class '$1'; examples are: $(example_names | paste -sd ' ')"
-  [[ "$(wc -l <<<"$found")" = 1 ]] || refuse "which one? $(paste -sd ' ' <<<"$found"); name it with its package"
+  [[ -n "$found" ]] || refuse "there is no class '$1'; examples are: $(example_names | paste -sd ' ' -)"
+  (($(wc -l <<<"$found") == 1)) || refuse "which one? $(paste -sd ' ' - <<<"$found"); name it with its package"
   found=${found#./}
   class_module=${found%%/src/*}
   class_kind=$(cut -d/ -f1 <<<"${found#*/src/}")
@@ -48,7 +48,7 @@ find_class() {
 }
 
 example_names() {
-  grep -rlE '^ *public static void main\(' "$root/examples/src/main/java" | xargs -rn1 basename -s .java | sort
+  grep -rlE '^ *public static void main\(' "$root/examples/src/main/java" | sed 's|.*/||; s|\.java$||' | sort
 }
 
 # build_class: sets `class_path`.
@@ -76,8 +76,8 @@ run_on() {
   fi
   put_conf "$host" && on_classes=$(give_programs "$host" "$class_path") &&
     on_host "$host" run "$run" java "${java_options[@]}" "-Dleasehold.examples.text=$(host_text "$host")" -cp "$on_classes" \
-      io.leasehold.tools.StartTogetherMain "$(host_dir "$host")/memcached.conf" "$2" "$3" "$run" "${program[@]}" "${arguments[@]}" ||
-    code=$?
+      io.leasehold.tools.StartTogetherMain "$(host_dir "$host")/memcached.conf" "$2" "$3" "$run" "${program[@]}" \
+      ${arguments[@]+"${arguments[@]}"} || code=$?
   printf '%s\n' "$code" >"$directory/$host.code"
 }
 
@@ -90,7 +90,10 @@ end_run() {
 }
 
 # show HOST: its log, as it grows, with its name before each line.
-show() { sed -u "s/^/$1: /"; }
+show() {
+  local line
+  while IFS= read -r line || [[ -n "$line" ]]; do printf '%s: %s\n' "$1" "$line"; done
+}
 
 # gather: the logs of those that served, and the result; prints the exit code of the first that failed.
 gather() {
@@ -159,7 +162,7 @@ main() {
   require_cluster
   JAVA25_HOME=$(find_jdk25)
   export JAVA25_HOME
-  mapfile -t clients < <(hosts_of client)
+  read -r -d '' -a clients < <(hosts_of client) || true
   for host in "${clients[@]}"; do
     is_up "$host" || fail "$host is down: $cluster_dir/start.sh $host starts it again"
   done

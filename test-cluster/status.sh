@@ -31,7 +31,7 @@ state_of() {
 }
 
 # count_programs HOST
-count_programs() { if is_up "$1"; then on_host "$1" programs | wc -l; else echo 0; fi; }
+count_programs() { if is_up "$1"; then on_host "$1" programs | awk 'END { print NR }'; else echo 0; fi; }
 
 # ask_nodes: by a program on one of them.
 ask_nodes() {

@@ -25,7 +25,7 @@ the next, and returns when all of them serve. Then run.sh runs programs on the c
                      memcached  10.0.0.1
                      node0      10.0.0.2
                      client1    10.0.0.3  me@build-machine
-                 A host needs bash, a JDK 25, tar, and memcached where that is to run. One machine may be several hosts
+                 A host needs bash, a JDK 25 or newer, tar, and memcached where that is to run. One machine may be several hosts
   --port PORT    where nodes listen, for hosts behind a firewall (any free port). A durable node adds its number (7471)
   --name NAME    of the cluster, for several at a time (leasehold)
 USAGE
@@ -77,7 +77,7 @@ parse() {
   choose_cluster "$cluster"
   # The node parses the size; this only catches a typing error before any host is made.
   memory=${memory// /}
-  [[ "${memory,,}" =~ ^[0-9]*\.?[0-9]+[kmgt]i?b?$ && "$memory" = *[1-9]* ]] ||
+  [[ "$memory" =~ ^[0-9]*\.?[0-9]+[kmgtKMGT][iI]?[bB]?$ && "$memory" = *[1-9]* ]] ||
     refuse "--memory wants a size as 256m, 2GiB or 1.5g, not '$memory'"
   if ! [[ "$port" =~ ^[0-9]{1,5}$ ]] || ((port > 65535)); then refuse "--port wants a number to 65535, not '$port'"; fi
   if [[ -n "$hosts_file" ]]; then
@@ -117,7 +117,7 @@ read_hosts() {
   while read -r host address destination rest || [[ -n "$host" ]]; do
     number=$((number + 1))
     if [[ -z "$host" ]]; then continue; fi
-    host=${host,,}
+    host=$(tr '[:upper:]' '[:lower:]' <<<"$host")
     [[ "$host" =~ ^(memcached|node(0|[1-9][0-9]{0,2})|client[1-9][0-9]{0,2})$ ]] ||
       fail "$hosts_file, line $number: '$host' is no name of a host; call it memcached, node0, node1 ... or client1, client2 ..."
     [[ "$address" =~ ^[0-9A-Za-z.:-]+$ ]] || fail "$hosts_file, line $number: '$host' needs an address"
@@ -134,7 +134,12 @@ read_hosts() {
 
 # require_tools: before anything is made.
 require_tools() {
-  local tool tools=(awk sed tar timeout setsid)
+  local tool tools=(awk sed tar)
+  if [[ "$OSTYPE" = linux* ]]; then
+    tools+=(timeout setsid)
+  elif [[ "$kind" = netns ]]; then
+    fail "hosts in network namespaces need Linux: start a cluster with up.sh --loopback"
+  fi
   case $kind in
     netns)
       require_root

@@ -1,11 +1,14 @@
 # shellcheck shell=bash
-# Finds a JDK 25; sourced by the scripts in bin.
+# Finds a JDK of version 25 or newer; sourced by the scripts in bin.
 
-# jdk_is_25 DIR: whether DIR holds a JDK (not a mere JRE) of version 25.
-jdk_is_25() { [[ -x "$1/bin/javac" ]] && runtime_is_25 "$1"; }
+# jdk_suits DIR: whether DIR holds a JDK (not a mere JRE) of version 25 or newer.
+jdk_suits() { [[ -x "$1/bin/javac" ]] && runtime_suits "$1"; }
 
-# runtime_is_25 DIR: the same for any runtime, such as one from jlink.
-runtime_is_25() { [[ -x "$1/bin/java" && -r "$1/release" ]] && grep -q '^JAVA_VERSION="25[".+]' "$1/release"; }
+# runtime_suits DIR: the same for any runtime, such as one from jlink.
+runtime_suits() { [[ -x "$1/bin/java" && -r "$1/release" ]] && grep -qE '^JAVA_VERSION="(2[5-9]|[3-9][0-9])[".+-]' "$1/release"; }
+
+# runtime_is_25 DIR: whether a runtime that suits is no newer.
+runtime_is_25() { grep -q '^JAVA_VERSION="25' "$1/release"; }
 
 # jdk_on_path: the home of the javac on PATH, behind its links.
 jdk_on_path() {
@@ -13,18 +16,22 @@ jdk_on_path() {
   javac=$(command -v javac) && javac=$(readlink -f "$javac") && dirname "$(dirname "$javac")"
 }
 
-# find_jdk25: prints the home of a JDK 25; otherwise says on stderr how to get one, and fails.
+# jdk_of_macos VERSION: there the javac on PATH is a stub, which links into no JDK.
+jdk_of_macos() { [[ -x /usr/libexec/java_home ]] && /usr/libexec/java_home -v "$1" 2>/dev/null; }
+
+# find_jdk25: prints the home of a JDK of 25 or newer; otherwise says on stderr how to get one, and fails. Of those that are merely
+# installed it prefers 25, the one that is tested.
 find_jdk25() {
-  local candidate
-  for candidate in "${JAVA_HOME:-}" "${JAVA25_HOME:-}" /usr/lib/jvm/*25* "$(jdk_on_path)" \
-      "${SDKMAN_DIR:-${HOME:-}/.sdkman}"/candidates/java/25*; do
-    if [[ -n "$candidate" ]] && jdk_is_25 "$candidate"; then
+  local candidate sdkman=${SDKMAN_DIR:-${HOME:-}/.sdkman}/candidates/java
+  for candidate in "${JAVA_HOME:-}" "${JAVA25_HOME:-}" /usr/lib/jvm/*25* "$(jdk_of_macos 25)" "$(jdk_on_path)" "$sdkman"/25* \
+      /usr/lib/jvm/* "$(jdk_of_macos 25+)" "$sdkman"/*; do
+    if [[ -n "$candidate" ]] && jdk_suits "$candidate"; then
       printf '%s\n' "$candidate"
       return 0
     fi
   done
   cat >&2 <<'MESSAGE'
-Leasehold needs a JDK 25, and none was found in JAVA_HOME, JAVA25_HOME, /usr/lib/jvm, PATH or SDKMAN.
+Leasehold needs a JDK 25 or newer, and none was found in JAVA_HOME, JAVA25_HOME, /usr/lib/jvm, macOS's java_home, PATH or SDKMAN.
 Install one, for example Eclipse Temurin 25 (https://adoptium.net) or `sdk install java 25-tem`,
 or set JAVA_HOME to the directory of one that you have.
 MESSAGE
@@ -42,6 +49,8 @@ prepare_maven() {
 
 # use_utf8_unless_told: without a locale, as under cron, Java would garble each argument that is not ASCII.
 use_utf8_unless_told() {
+  # There Java always takes them as UTF-8, and the locale below may be missing.
+  [[ "$OSTYPE" != darwin* ]] || return 0
   if [[ -z "${LC_ALL:-}${LC_CTYPE:-}" && "${LANG:-C}" =~ ^(C|POSIX)$ ]]; then export LC_CTYPE=C.UTF-8; fi
 }
 
@@ -60,6 +69,11 @@ node_memory_options() {
       io.leasehold.lease.NodeMain\$Heap "${@:2}" </dev/null 2>/dev/null | grep -x -e '-Xmx[0-9]*' || true
   fi
 }
+
+# For a JVM that is newer than 25. It may have dropped one of our diagnostic flags, and would then not start. And it warns when a durable
+# node sets final fields of Ratis (JEP 500).
+# shellcheck disable=SC2034
+newer_java_options=(-XX:+IgnoreUnrecognizedVMOptions --enable-final-field-mutation=ALL-UNNAMED)
 
 # The JVM options of a node. With less inlining the optimising compiler needs far less time, which it takes from a new node's clients.
 # shellcheck disable=SC2034

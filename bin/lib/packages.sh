@@ -34,5 +34,9 @@ update_package_lists() {
 
 # install_liblua: for the Lua example. Debian's lua5.4 does not depend on the library.
 install_liblua() {
+  if [[ "$OSTYPE" != linux* ]]; then
+    say "the Lua example needs Linux" >&2
+    return 1
+  fi
   PATH=$PATH:/sbin:/usr/sbin ldconfig -p | grep -F liblua5.4.so.0 >/dev/null || install_packages liblua5.4-0
 }

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The launcher's functions, in bash.
 @EnabledOnOs(OS.LINUX)
@@ -90,12 +92,34 @@ final class LauncherTest {
         assertThat(Files.readAllLines(root.resolve("inherited"))).hasSize(4).containsOnly("options= lock=0");
     }
 
+    @ParameterizedTest
+    @CsvSource({"25, home", "25.0.3, home", "26, home", "27-ea, home", "31.0.1, home", "24.0.2, other", "1.8.0_252, other"})
+    void javaHomeComesFirstIfItIs25OrNewer(String version, String chosen) throws Exception {
+        assertThat(bash(Map.of("VERSION", version), """
+                jdk() { mkdir -p $1/bin; touch $1/bin/java{,c}; chmod +x $1/bin/*; echo "JAVA_VERSION=\\"$2\\"" >$1/release; }
+                jdk home $VERSION; jdk other 25.0.1
+                JAVA_HOME=home JAVA25_HOME=other find_jdk25
+                """)).isEqualTo(chosen);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"25.0.3, false", "26, true"})
+    void onlyAnUntestedJvmMayIgnoreAFlag(String version, boolean ignores) throws Exception {
+        String command = bash(Map.of("VERSION", version), """
+                mkdir bin lib; cp "$0/tools/dist/leasehold" bin; cp "$0/bin/lib/jdk.sh" "$0/tools/dist/aot.sh" lib
+                echo "JAVA_VERSION=\\"$VERSION\\"" >release; echo 'echo "$@"' >bin/java; chmod +x bin/java
+                JAVA_HOME=$PWD LEASEHOLD_CACHE_DIR= bash bin/leasehold status
+                """);
+        assertThat(command).endsWith("LeaseholdMain status");
+        assertThat(command.contains("-XX:+IgnoreUnrecognizedVMOptions")).isEqualTo(ignores);
+    }
+
     /// A command that runs in the node's container has the node's environment, and must not ask for its JMX port.
     @Test
     void onlyANodeGetsTheJmxOptions_andOptionsMayTakeSeveralLines() throws Exception {
         String commands = bash(Map.of("LEASEHOLD_JAVA_OPTS", "-Xmx1g\n-Dsecond\n", "LEASEHOLD_JMX_OPTS", "-Djmx"), """
                 mkdir bin lib; cp "$0/tools/dist/leasehold" bin; cp "$0/bin/lib/jdk.sh" "$0/tools/dist/aot.sh" lib
-                echo 'runtime_is_25() { true; }' >>lib/jdk.sh; echo 'echo "$@"' >bin/java; chmod +x bin/java
+                echo 'JAVA_VERSION="25"' >release; echo 'echo "$@"' >bin/java; chmod +x bin/java
                 for command in node status; do JAVA_HOME=$PWD LEASEHOLD_CACHE_DIR= bash bin/leasehold $command; done
                 """);
         assertThat(commands.lines()).satisfiesExactly(node -> assertThat(node).contains("-Djmx", "-Xmx1g -Dsecond"),

@@ -86,8 +86,10 @@ public final class Jvm {
         if (Tier.isQuick()) {
             // At small counts the optimising compiler takes more processor time than it saves.
             command.add("-XX:TieredStopAtLevel=1");
-            // So does G1. This flag makes the serial collector the default, and still lets a test choose another.
-            command.add("-XX:+NeverActAsServerClassMachine");
+            // So does G1. A JVM does not start with two collectors.
+            if (options.stream().noneMatch(option -> option.matches("-XX:\\+Use\\w+GC"))) {
+                command.add("-XX:+UseSerialGC");
+            }
             // A child lives for seconds, much of which goes into loading classes that the long tier verifies.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
         }
