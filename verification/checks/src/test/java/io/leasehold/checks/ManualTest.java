@@ -11,6 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The Java samples of the README and the docs compile.
 final class ManualTest {
@@ -26,6 +28,15 @@ final class ManualTest {
         }
         assertThat(sources).contains(work.resolve("Shop.java"), work.resolve("GUIDE_1.java"));
         assertThat(Javac.compile(sources, Project.CLASS_PATH, work)).isEmpty();
+    }
+
+    /// An application may target these, if a JDK of 25 or newer compiles and runs it.
+    @ParameterizedTest
+    @ValueSource(strings = {"17", "21"})
+    void theSamplesOfTheReadmeCompileForOlderReleases(String release, @TempDir Path work) throws IOException {
+        List<Path> sources = extract(Project.ROOT.resolve("README.md"), work);
+        assertThat(sources).contains(work.resolve("README_1.java"), work.resolve("Shop.java"));
+        assertThat(Javac.compile(sources, Project.CLASS_PATH, work, "--release", release)).isEmpty();
     }
 
     @Test
@@ -51,11 +62,14 @@ final class ManualTest {
 
     /// Surrounds a fragment with the names that it may take for granted.
     private static String frame(String name, String fragment) {
-        return """
-                import module java.base;
+        // Older releases cannot import a module.
+        return (name.startsWith("README") ? "" : "import module java.base;\n") + """
                 import io.leasehold.lease.*;
                 import io.leasehold.rdma.*;
                 import io.leasehold.structures.*;
+                import java.time.*;
+                import java.util.*;
+                import java.util.function.*;
 
                 class %s {
                     Leasehold client;
