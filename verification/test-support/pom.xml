@@ -26,6 +26,12 @@
       <artifactId>jqwik-api</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- Tests of the shared-memory link are skipped by an extension where it is missing; only JUnit loads that. -->
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Engine that runs the tests. -->
     <dependency>
       <groupId>net.jqwik</groupId>

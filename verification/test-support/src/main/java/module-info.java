@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.leasehold.testsupport {
     requires static net.jqwik.api;
+    requires static org.junit.jupiter.api;
     requires static transitive org.jspecify;
 
     exports io.leasehold.testsupport;

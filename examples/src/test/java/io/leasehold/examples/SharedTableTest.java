@@ -6,8 +6,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Timeout(240)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
 final class SharedTableTest {
     @Test
     void readersMapTheTable_andAStrayWriteEndsOnlyItsOwnProcess() throws InterruptedException {

@@ -15,6 +15,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import net.spy.memcached.MemcachedClient;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /// Real servers on two loopback addresses, behind a name that the test resolves.
 @Timeout(60)
@@ -24,6 +26,7 @@ final class MemcachedLinkTest {
     private static final Duration LONG = Duration.ofSeconds(20);
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "only there is 127.0.0.2 a loopback address")
     void publishedValuesFollowTheServerToANewAddress() throws IOException {
         AtomicReference<InetAddress> current = new AtomicReference<>(FIRST);
         try (Memcached old = Memcached.start();

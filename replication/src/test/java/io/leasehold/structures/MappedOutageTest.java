@@ -38,10 +38,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A mapping outlives its node, but no read believes it then. The nodes are processes on this host.
 @Timeout(240)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
 final class MappedOutageTest {
     private static final Duration SHORT = Duration.ofSeconds(1);
 

@@ -39,12 +39,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Properties P16 to P18: what the kernel keeps from a reader that has mapped a map. That reader is a [FileKeeper].
 @Timeout(180)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
 public final class MappedProtectionTest implements RunSeed.Reported {
     private static final Duration MAX_TERM = Duration.ofSeconds(2);
     private static final String SECRET = "top-secret";

@@ -43,6 +43,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(180)
 @ParameterizedClass
 @EnumSource(value = Link.class, names = {"LOCAL", "SHARED_MEMORY"})
+@EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
 public final class MappedReadsTest implements RunSeed.Reported {
     private static final int KEYS = 4;
 

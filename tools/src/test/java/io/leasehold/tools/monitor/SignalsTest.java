@@ -35,6 +35,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What the probes and the metrics of embedded nodes say, against what their clients meet.
@@ -222,6 +224,7 @@ final class SignalsTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "a node counts its descriptors only on Linux")
     void aProcessWarnsBeforeItsHeapOrItsDescriptorsRunOut() {
         try (TestCluster cluster = TestCluster.inMemory(1).memory(128 << 20).inProcesses("-Xmx96m").descriptors(200).monitored()
                 .over(Link.TCP).startAll()) {

@@ -23,9 +23,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The files of the shared-memory link: how they lie, whose they are, and that none stays.
+@EnabledOnOs(value = OS.LINUX, disabledReason = "the shared-memory link needs Linux")
 final class RingFileTest {
     private static final String NAME = "leasehold-rings-" + "0".repeat(32);
 

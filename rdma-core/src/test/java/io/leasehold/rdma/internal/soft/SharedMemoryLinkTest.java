@@ -30,10 +30,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// When the shared-memory link is chosen, and how it ends when one of two processes dies.
 @Timeout(120)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "the shared-memory link needs Linux")
 final class SharedMemoryLinkTest {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final DeviceOptions REMOTE = DeviceOptions.soft().withLinks(Link.SHARED_MEMORY, Link.TCP);

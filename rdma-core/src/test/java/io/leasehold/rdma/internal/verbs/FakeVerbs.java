@@ -22,6 +22,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.condition.OS;
 
 /// A device without a device: the structures of libibverbs, filled in as a library would, and a context whose function pointers
 /// lead back into Java. It completes what is posted at once and well, unless told otherwise.
@@ -61,6 +63,11 @@ public class FakeVerbs implements VerbsLibrary {
     }
 
     private record Completed(long tag, int status, int opcode, int queuePairNumber, int bytes, int immediate) {
+    }
+
+    // The provider above it passes Linux's flags to the C library.
+    {
+        Assumptions.assumeTrue(OS.LINUX.isCurrentOs(), "the verbs provider needs Linux");
     }
 
     private final Arena arena = Arena.ofShared();

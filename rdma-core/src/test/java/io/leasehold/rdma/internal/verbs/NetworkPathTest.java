@@ -12,10 +12,13 @@ import io.leasehold.rdma.RdmaException;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The choice of device, port and path reaches the queue pairs.
+@EnabledOnOs(value = OS.LINUX, disabledReason = "the verbs provider needs Linux")
 final class NetworkPathTest {
     private static final NetworkPath PATH = NetworkPath.builder().trafficClass(106).serviceLevel(3).partitionIndex(2).build();
 

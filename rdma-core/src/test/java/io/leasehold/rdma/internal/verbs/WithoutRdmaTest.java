@@ -9,8 +9,11 @@ import io.leasehold.rdma.RdmaError;
 import io.leasehold.rdma.RdmaException;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /// One sentence says what is missing and how to get it.
+@EnabledOnOs(value = OS.LINUX, disabledReason = "libibverbs needs Linux")
 final class WithoutRdmaTest {
     @Test
     void theLibraryIsNotInstalled() {

@@ -15,8 +15,11 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Timeout(60)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
 final class LingeringFilesTest {
     private static final int BYTES = 2 * SystemPages.PAGE_BYTES;
 
