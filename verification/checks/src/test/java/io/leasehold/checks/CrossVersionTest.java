@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs a released and a current client together, on released and on current nodes.
@@ -165,6 +166,61 @@ final class CrossVersionTest {
         }
     }
 
+    static Stream<Arguments> nodesSince050() {
+        return Stream.of(Release.values()).filter(release -> release.isAtLeast(Release.V0_5_0)).flatMap(release -> {
+            Version old = Version.of(release);
+            Stream<Arguments> all = Stream.of(Link.TCP, Link.SHARED_MEMORY)
+                    .flatMap(link -> Stream.of(old, CURRENT).map(version -> arguments(release, link, version)));
+            return Tier.of(Stream.of(arguments(release, Link.TCP, old), arguments(release, Link.SHARED_MEMORY, CURRENT)), all);
+        });
+    }
+
+    @ParameterizedTest(name = "a client of {0} over {1} with a node of {2}")
+    @MethodSource("nodesSince050")
+    void bothClientsCallAndMap_withoutFallingBack(Release release, Link link, Version version) throws Exception {
+        try (TestCluster nodes = Version.start(List.of(version));
+                ReleasedClient released = ReleasedClient.of(release, CallingClient.class, link, nodes.endpoints());
+                CallingClient current = new CallingClient(link, nodes.endpoints())) {
+            // In the second round, each has mapped the entries that the other replaces.
+            for (int round = 0; round < 2; round++) {
+                released.run(CallingClient.Step.WRITE_ROUND);
+                current.run(CallingClient.Step.READ);
+                current.run(CallingClient.Step.WRITE_ROUND);
+                released.run(CallingClient.Step.READ);
+            }
+            assertThat(nodes.connect().session().report().activity().grants()).as("leases for one-sided operations").isZero();
+
+            released.run(CallingClient.Step.LOCK);
+            current.run(CallingClient.Step.FIND_LOCKED);
+            released.run(CallingClient.Step.UNLOCK);
+            current.run(CallingClient.Step.LOCK);
+            released.run(CallingClient.Step.FIND_LOCKED);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_5_0")
+    void nodesOfBothVersionsLearnTheirCluster_fromAClientOfEither(Release release) throws Exception {
+        try (TestCluster nodes = Version.start(List.of(Version.of(release), CURRENT));
+                ReleasedClient listed = ReleasedClient.of(release, CallingClient.class, Link.TCP, nodes.endpoints())) {
+            listed.run(CallingClient.Step.NAME);
+            for (EndpointAddress node : nodes.endpoints()) {
+                try (CallingClient single = new CallingClient(Link.TCP, List.of(node))) {
+                    single.run(CallingClient.Step.FIND_NAMED);
+                }
+            }
+        }
+        try (TestCluster nodes = Version.start(List.of(CURRENT, Version.of(release)));
+                CallingClient listed = new CallingClient(Link.TCP, nodes.endpoints())) {
+            listed.run(CallingClient.Step.NAME);
+            for (EndpointAddress node : nodes.endpoints()) {
+                try (ReleasedClient single = ReleasedClient.of(release, CallingClient.class, Link.TCP, List.of(node))) {
+                    single.run(CallingClient.Step.FIND_NAMED);
+                }
+            }
+        }
+    }
+
     @Test
     void loadsAndJobsFallBackOrFailClearly_atANodeOf030(@TempDir Path directory) throws Exception {
         try (TestCluster nodes = Version.startDurable(List.of(V0_3_0), directory);
@@ -198,7 +254,7 @@ final class CrossVersionTest {
     }
 
     @ParameterizedTest(name = "from {0} over {1} with {2} nodes")
-    @CsvSource({"V0_3_0, TCP, 3", "V0_3_0, SHARED_MEMORY, 3", "V0_3_0, SHARED_MEMORY, 1", "V0_4_0, TCP, 3"})
+    @CsvSource({"V0_3_0, TCP, 3", "V0_3_0, SHARED_MEMORY, 3", "V0_3_0, SHARED_MEMORY, 1", "V0_4_0, TCP, 3", "V0_5_0, TCP, 3"})
     @Tag("long")
     @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void anUpgradedNodeCatchesUpFromSnapshots_andLeads(Release release, Link link, int size, @TempDir Path directory) throws Exception {

@@ -16,16 +16,22 @@ import java.util.zip.ZipOutputStream;
 
 /// Has a release write the fixtures of [ReleasedFilesTest]. Node, client and `dump` all run on that release.
 final class Recorder {
+    /// The clocks do not reach these tokens before the year 2109.
+    static final long TOKEN_FLOOR = 8_900_000_000_000_000L;
+
     private Recorder() {
     }
 
     /// Takes the name of a [Release], and refuses to replace its fixtures.
     public static void main(String[] words) throws IOException, InterruptedException {
         Release release = Release.valueOf(words[0]);
-        assertThat(directoryOf(release)).doesNotExist();
-        Path scratch = Files.createTempDirectory(Project.MODULE.resolve("target"), "recording");
+        recordEveryKind(release);
+        recordFloor(release);
+    }
+
+    private static void recordEveryKind(Release release) throws IOException, InterruptedException {
         Version version = Version.of(release);
-        try (TestCluster nodes = Version.startDurable(List.of(version), scratch);
+        try (TestCluster nodes = start(version, release.name());
                 ReleasedClient client = ReleasedClient.of(release, DurableClient.class, Link.TCP, nodes.endpoints());
                 ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.endpoints());
                 ReleasedClient revising = ReleasedClient.of(release, RevisingClient.class, Link.TCP, nodes.endpoints())) {
@@ -42,24 +48,54 @@ final class Recorder {
             }
             revising.run(RevisingClient.Step.WRITE_ROUND);
             revising.run(RevisingClient.Step.READ);
-            assertThat(Jvm.of("io.leasehold.tools.LeaseholdMain").classPath(version.classPath())
-                    .arguments(List.of("dump", "--node", nodes.endpoints().getFirst(), scratch.resolve("dump"))).builder().inheritIO()
-                    .start().waitFor()).isZero();
-            // The node dies before its clients can release anything.
-            nodes.killAll();
+            keep(version, nodes, release.name());
         }
-        try (var out = new GZIPOutputStream(Files.newOutputStream(dumpOf(release)))) {
-            Files.copy(scratch.resolve("dump"), out);
-        }
-        pack(scratch.resolve("node-0"), directoryOf(release));
     }
 
-    static Path directoryOf(Release release) {
-        return Project.MODULE.resolve("src/test/resources", release + "-data.zip");
+    /// A restore of these files needs an operator, so they are apart from the others.
+    private static void recordFloor(Release release) throws IOException, InterruptedException {
+        Version version = Version.of(release);
+        try (TestCluster nodes = start(version, floorOf(release));
+                ReleasedClient added = ReleasedClient.of(release, AddedClient.class, Link.TCP, nodes.endpoints())) {
+            added.run(AddedClient.Step.PASS_LOCK);
+            command(version, "members", "token-floor", TOKEN_FLOOR, "--node", nodes.list());
+            added.run(AddedClient.Step.PASS_LOCK);
+            keep(version, nodes, floorOf(release));
+        }
     }
 
-    static Path dumpOf(Release release) {
-        return Project.MODULE.resolve("src/test/resources", release + ".dump.gz");
+    private static TestCluster start(Version version, String fixture) throws IOException {
+        assertThat(directoryOf(fixture)).doesNotExist();
+        return Version.startDurable(List.of(version), Files.createTempDirectory(Project.MODULE.resolve("target"), "recording"));
+    }
+
+    private static void keep(Version version, TestCluster nodes, String fixture) throws IOException, InterruptedException {
+        Path dump = nodes.node(0).directory().resolveSibling("dump");
+        command(version, "dump", "--node", nodes.endpoints().getFirst(), dump);
+        // The node dies before its clients can release anything.
+        nodes.killAll();
+        try (var out = new GZIPOutputStream(Files.newOutputStream(dumpOf(fixture)))) {
+            Files.copy(dump, out);
+        }
+        pack(nodes.node(0).directory(), directoryOf(fixture));
+    }
+
+    private static void command(Version version, Object... words) throws IOException, InterruptedException {
+        assertThat(Jvm.of("io.leasehold.tools.LeaseholdMain").classPath(version.classPath()).arguments(List.of(words)).builder().inheritIO()
+                .start().waitFor()).isZero();
+    }
+
+    /// Names the fixture whose fencing tokens have the [#TOKEN_FLOOR]. The other fixture has the name of its release.
+    static String floorOf(Release release) {
+        return release + "-floor";
+    }
+
+    static Path directoryOf(String fixture) {
+        return Project.MODULE.resolve("src/test/resources", fixture + "-data.zip");
+    }
+
+    static Path dumpOf(String fixture) {
+        return Project.MODULE.resolve("src/test/resources", fixture + ".dump.gz");
     }
 
     private static void pack(Path directory, Path zip) throws IOException {

@@ -20,7 +20,8 @@ enum Release {
     V0_1_0("74a6a51cea7650cafea06ac3c177903f71a30a3d"),
     V0_2_0("548018e86703a519281229cfab1be4c80ea9bbef"),
     V0_3_0("f959bddff2e4f7c515cbc7baf72df5b467b47f41"),
-    V0_4_0("4b76f591f8b441ca165ad49defac609de9a9a10f");
+    V0_4_0("4b76f591f8b441ca165ad49defac609de9a9a10f"),
+    V0_5_0("025bfbcfd54653a6f4c7f3f02e06d7fc17da632b");
 
     /// The modules of the BOM without the [#integrations], and `test-support`, which `testkit` needs. Each tree has only some of these.
     private static final List<String> MODULES = List.of("test-support", "rdma-core", "testkit", "lease", "structures", "replication",

@@ -1,6 +1,8 @@
 package io.leasehold.checks;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
@@ -46,7 +48,7 @@ final class ReleasedFilesTest {
     @ParameterizedTest
     @EnumSource(mode = EXCLUDE, names = "V0_1_0")
     void theDataDirectoryOpensWhole_andKeepsLaterWrites(Release release) throws Exception {
-        unpack(Recorder.directoryOf(release), directory.resolve("data"));
+        unpack(Recorder.directoryOf(release.name()), directory.resolve("data"));
         for (int rounds = ROUNDS; rounds <= ROUNDS + 1; rounds++) {
             try (Leasehold client = startNode()) {
                 assertThat(client.describe("journal")).isPresent();
@@ -68,10 +70,10 @@ final class ReleasedFilesTest {
         }
     }
 
-    private void restore(Release release, Leasehold client) throws IOException {
+    private void restore(String fixture, Leasehold client) throws IOException {
         Path file = directory.resolve("dump");
-        try (var in = new GZIPInputStream(Files.newInputStream(Recorder.dumpOf(release)))) {
-            Files.copy(in, file);
+        try (var in = new GZIPInputStream(Files.newInputStream(Recorder.dumpOf(fixture)))) {
+            Files.copy(in, file, REPLACE_EXISTING);
         }
         new Restorer(client, InstantSource.system(), new Progress(_ -> { }, () -> 0), Optional.empty(), false).read(file);
     }
@@ -79,7 +81,7 @@ final class ReleasedFilesTest {
     @Test
     void theDumpOf020RestoresWhole() throws Exception {
         try (Leasehold client = startNode()) {
-            restore(Release.V0_2_0, client);
+            restore(Release.V0_2_0.name(), client);
             assertHolds(client, ROUNDS);
             DurableClient.assertArenaHolds(client);
         }
@@ -92,7 +94,7 @@ final class ReleasedFilesTest {
         try (TestCluster nodes = Version.startDurable(List.of(Version.CURRENT), directory);
                 Leasehold client = DurableClient.connect(Link.TCP, nodes.endpoints())) {
             DurableClient.awaitInSync(client, 1);
-            restore(release, client);
+            restore(release.name(), client);
             assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
             assertHoldsAdded(client, ROUNDS);
             DurableClient.assertArenaHolds(client);
@@ -104,12 +106,38 @@ final class ReleasedFilesTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(from = "V0_5_0")
+    void aDataDirectoryKeepsTheFloorOfItsTokens_andIsKnownForACopy(Release release) throws Exception {
+        unpack(Recorder.directoryOf(Recorder.floorOf(release)), directory.resolve("data"));
+        try (Leasehold client = startNode()) {
+            assertThat(directory.resolve("data/restored")).exists();
+            // Any floor ends the wait for the operator. This one raises no token.
+            client.members().setTokenFloor(0);
+            assertThat(client.counter("token of passed").replicas(1).mustExist().open().get()).isGreaterThan(Recorder.TOKEN_FLOOR);
+            new AddedData(client, 1).acquire("passed").unlock();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_5_0")
+    void aDumpSaysHowFarItsTokensWereAhead(Release release) throws Exception {
+        try (Leasehold client = startNode()) {
+            String demand = assertThatIllegalStateException().isThrownBy(() -> restore(Recorder.floorOf(release), client))
+                    .withMessageContaining("token-floor").actual().getMessage();
+            client.members().setTokenFloor(Long.parseLong(demand.substring(demand.lastIndexOf(' ') + 1)));
+            restore(Recorder.floorOf(release), client);
+            assertThat(client.counter("token of passed").replicas(1).mustExist().open().get()).isGreaterThan(Recorder.TOKEN_FLOOR);
+            new AddedData(client, 1).acquire("passed").unlock();
+        }
+    }
+
     @Tag("long")
     @ParameterizedTest
-    @CsvSource({"V0_2_0, format=1", "V0_3_0, format=2", "V0_4_0, format=3"})
+    @CsvSource({"V0_2_0, format=1", "V0_3_0, format=2", "V0_4_0, format=3", "V0_5_0, format=3"})
     void theDataDirectoryIsDumpedWhole_withoutBeingMigrated(Release release, String format) throws Exception {
         Path stopped = directory.resolve("stopped");
-        unpack(Recorder.directoryOf(release), stopped);
+        unpack(Recorder.directoryOf(release.name()), stopped);
         Progress progress = new Progress(_ -> { }, () -> 0);
         Path file = new Dumper(new DirectorySource(List.of(stopped), List.of(), InstantSource.system(), progress), progress)
                 .write(directory.resolve("dump"));

@@ -29,13 +29,14 @@ final class RollingUpgradeTest {
 
     @Test
     void nothingIsLostOrAppliedTwice() throws Exception {
-        upgrade(Release.V0_4_0, Link.TCP, List.of(0, 1, 2));
+        upgrade(Release.V0_5_0, Link.TCP, List.of(0, 1, 2));
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0", to = "V0_4_0")
     @Tag("long")
-    void nothingIsLostOrAppliedTwice_from030() throws Exception {
-        upgrade(Release.V0_3_0, Link.TCP, List.of(0, 1, 2));
+    void nothingIsLostOrAppliedTwice_fromEarlierReleases(Release release) throws Exception {
+        upgrade(release, Link.TCP, List.of(0, 1, 2));
     }
 
     @ParameterizedTest
@@ -52,7 +53,11 @@ final class RollingUpgradeTest {
                 Leasehold neighbour = DurableClient.connect(Link.SHARED_MEMORY, nodes.endpoints())) {
             run(released, current, Step.LISTEN, Step.BEGIN, Step.ADVANCE);
             var probe = neighbour.map("probe", Codec.INT, Codec.INT).timeout(DurableData.TIMEOUT).replicas(3).partitions(1).open();
-            assertThat(probe.readPath().isMapped()).isFalse();
+            if (release.isAtLeast(Release.V0_5_0)) {
+                Await.until(DurableData.TIMEOUT, "the handle maps the released nodes", () -> probe.readPath().isMapped());
+            } else {
+                assertThat(probe.readPath().isMapped()).isFalse();
+            }
             for (int node : order) {
                 nodes.stop(node);
                 // The other two need each other now, whatever their versions.

@@ -11,7 +11,7 @@ import java.util.List;
 
 /// What the process of a node runs.
 enum Version {
-    V0_1_0, V0_2_0, V0_3_0, V0_4_0, CURRENT;
+    V0_1_0, V0_2_0, V0_3_0, V0_4_0, V0_5_0, CURRENT;
 
     static Version of(Release release) {
         return valueOf(release.name());
