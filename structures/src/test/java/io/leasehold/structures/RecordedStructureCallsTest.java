@@ -2,11 +2,18 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.Declined.Reason;
+import io.leasehold.lease.internal.resident.GrowingBuffer;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -225,5 +232,41 @@ final class RecordedStructureCallsTest {
         expect(update(swap), "00 01");
         expect(update(swap), "00 00");
         expect("01 06 05", "00 04000050414d484c .{384} 0700000000000000 .{608}");
+    }
+
+    @Test
+    void theCreationOfAMap_andTheMoveOfItsDirectory() {
+        RemoteHeap _ = client.session().openHeap("recorded", 1360);
+        String codec = "03000000 726177" + "00".repeat(57);
+        String header = "000050414d484c 0700000000000000 40000000 01000000 02000000" + "00".repeat(36) + codec + codec + "00".repeat(64);
+        expect("01 06 01 01 03" + header, "00 03" + header + "00".repeat(256));
+        expect("01 06 06", "01");
+        expect("01 06 05", "00 04" + header + "00".repeat(256));
+        expect("01 06 06", "00 04" + header + "00".repeat(256));
+        assertThat(client.map("recorded", RAW, RAW).mustExist().open().put(1, 2)).isNull();
+    }
+
+    @Test
+    void theCreationOfAQueue() {
+        RemoteHeap _ = client.session().openHeap("recorded", 512);
+        String shape = "044555455551484c 05000000 40000000 0000000000000000 00ca9a3b00000000" + "00".repeat(32);
+        String rest = "00".repeat(192) + "03 726177" + "00".repeat(60);
+        expect("01 06 02" + shape + "00".repeat(192) + rest, "00" + shape + (PLACE + "00".repeat(56)).repeat(3) + rest);
+        assertThat(client.queue("recorded", RAW).mustExist().open().remainingCapacity()).isEqualTo(5);
+    }
+
+    @Test
+    void theReasonsOfADecline() {
+        Map.of(new Declined("m"), "01", new Declined("m", HeapKind.DATA, 7), "01 00 00000007",
+                new Declined("m", HeapKind.INDEX, 7), "01 01 00000007", new Declined(Reason.BUSY, "é"), "01 02 c3a9",
+                new Declined(Reason.REFUSED, "m"), "01 03 6d", new Declined(Reason.DAMAGED, "m"), "01 04 6d",
+                new Declined(Reason.FULL, "m"), "01 05 6d", new Declined(Reason.OUTGROWN, "m"), "01 06 6d").forEach((declined, hex) -> {
+                    ByteBuffer recorded = ByteBuffer.wrap(HexFormat.of().parseHex(hex.replace(" ", "")));
+                    GrowingBuffer response = new GrowingBuffer(16);
+                    DeclineCodec.write(declined, response);
+                    assertThat(response.bytes().flip()).as(hex).isEqualTo(recorded);
+                    assertThat(DeclineCodec.read(recorded)).returns(declined.reason(), Declined::reason)
+                            .returns(declined.kind(), Declined::kind).returns(declined.lackingBytes(), Declined::lackingBytes);
+                });
     }
 }

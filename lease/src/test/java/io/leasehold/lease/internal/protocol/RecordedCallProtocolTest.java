@@ -66,6 +66,14 @@ final class RecordedCallProtocolTest {
         assertThat(List.of(CallCodec.RECEIVES, CallCodec.MESSAGE_BYTES)).containsExactly(16, 16_384);
     }
 
+    /// These are newer than 0.4.0.
+    @Test
+    void completeCallsAndTheStreamForRenewalsKeepTheirTerms() {
+        assertThat(Feature.decode(bytes("000008"))).containsExactly(Feature.COMPLETE_CALLS);
+        assertThat(new ConnectionHello(ConnectionHello.Role.STREAM, ConnectionHello.FOR_RENEWALS, new UUID(1, 2)).encode())
+                .isEqualTo(bytes("5341454c 0100 04 02 0100000000000000 0200000000000000"));
+    }
+
     @Test
     void aWaitKeepsItsBytes() {
         AwaitChange request = new AwaitChange(0x0100, List.of(new AwaitChange.Word(0x40, -2)));
