@@ -28,8 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /// The checks of the histories that client processes join allow what may have happened, and nothing else.
 final class HistoriesTest {
-    private static final RuntimeException IN_DOUBT = OutcomeUnknownException.of("lost", null);
-
+    private final RuntimeException unknown = OutcomeUnknownException.of("lost", null);
     private final AtomicLong clock = new AtomicLong();
     private final CallHistory history = new CallHistory(clock::incrementAndGet, _ -> { });
 
@@ -79,7 +78,7 @@ final class HistoriesTest {
     @Test
     void aWriteInDoubtStaysOnceItWasRead_andARefusedOneIsNeverRead() {
         long older = call(SET, NONE);
-        long inDoubt = fail(SET, IN_DOUBT);
+        long inDoubt = fail(SET, unknown);
         long refused = fail(SET, CapacityException.of("full"));
         assertThat(history.operations()).map(Operation::isPending).containsExactlyInAnyOrder(true, false);
         assertThat(mayRead(Kind.MAP, refused)).isFalse();
@@ -91,7 +90,7 @@ final class HistoriesTest {
 
     @Test
     void aMergeIsNeitherLostNorAppliedTwice() {
-        fail(FETCH_AND_ADD, IN_DOUBT);
+        fail(FETCH_AND_ADD, unknown);
         call(FETCH_AND_ADD, 1);
         assertThat(LongStream.range(0, 5).filter(before -> mayReturn(Kind.COUNTER, FETCH_AND_ADD, before, clock.incrementAndGet())))
                 .containsExactly(2L);
@@ -110,10 +109,10 @@ final class HistoriesTest {
 
     @Test
     void aJobIsOwedUntilItIsFinished_andIsFinishedOnce() {
-        fail(ENQUEUE, IN_DOUBT);
+        fail(ENQUEUE, unknown);
         long job = call(ENQUEUE, 1);
         acknowledge(job, false);
-        fail(DEQUEUE, IN_DOUBT);
+        fail(DEQUEUE, unknown);
         assertThatThrownBy(this::checkJobs).hasMessageContaining("1 elements are lost");
         acknowledge(job, true);
         checkJobs();
