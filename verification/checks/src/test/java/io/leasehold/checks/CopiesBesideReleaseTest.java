@@ -18,10 +18,12 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Directories are copied while members of 0.4.0 run.
 @Timeout(600)
+@ExtendWith(ReleasesFirst.class)
 final class CopiesBesideReleaseTest {
     @TempDir
     Path root;

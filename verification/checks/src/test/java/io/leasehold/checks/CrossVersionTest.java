@@ -41,6 +41,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Runs a released and a current client together, on released and on current nodes.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@ExtendWith(ReleasesFirst.class)
 final class CrossVersionTest {
     static Stream<Arguments> deployments() {
         Stream<Arguments> all = Stream.of(Release.values()).flatMap(release -> Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> {

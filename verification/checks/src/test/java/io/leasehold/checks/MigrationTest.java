@@ -20,11 +20,13 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Moves the data of a running released node into a replicated cluster, with `leasehold dump` and `leasehold restore`.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@ExtendWith(ReleasesFirst.class)
 final class MigrationTest {
     /// What a dump has of the options of a map and three queues, which replicated ones do not store.
     private static final int OPTION_BYTES = 49 + 3 * 54;

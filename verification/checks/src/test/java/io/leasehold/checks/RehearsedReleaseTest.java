@@ -8,10 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Shows that the rehearsal can fail, by giving it the nodes of a release with a known fault.
 @Timeout(600)
+@ExtendWith(ReleasesFirst.class)
 final class RehearsedReleaseTest {
     @Test
     void itFindsThat040TakesACopyForItsMember(@TempDir Path directory) throws Exception {

@@ -28,6 +28,7 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Opens the data directories and the dumps that [Recorder] had the releases write. Each node was killed, so its logs are still open.
 @Timeout(180)
+@ExtendWith(ReleasesFirst.class)
 final class ReleasedFilesTest {
     private static final int ROUNDS = 2;
 
