@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.condition.OS;
 
 @Timeout(240)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
+@Tag("system")
 final class SharedTableTest {
     @Test
     void readersMapTheTable_andAStrayWriteEndsOnlyItsOwnProcess() throws InterruptedException {

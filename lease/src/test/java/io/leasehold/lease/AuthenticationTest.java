@@ -51,6 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Who gets into a node with TLS, and as whom.
 @Timeout(120)
+@Tag("system")
 final class AuthenticationTest {
     private static final String TOKEN = "token-of-alice-0123456789";
     private static final Duration TERM = Duration.ofSeconds(50);

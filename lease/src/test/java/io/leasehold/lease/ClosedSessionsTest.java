@@ -17,12 +17,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Sessions, leases, batches and at last the node are closed under those who use them: they are told, nobody hangs, and nothing is left.
 @Timeout(240)
+@Tag("system")
 final class ClosedSessionsTest implements RunSeed.Reported {
     private static final int CALLS = Tier.of(150, 400);
     private static final int BYTES = 4096;

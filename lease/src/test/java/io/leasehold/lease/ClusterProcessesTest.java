@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Three memory nodes, each a process, that find each other at a real memcached; and what becomes of the rest when one of all
 /// these is killed.
 @Timeout(180)
+@Tag("system")
 final class ClusterProcessesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration TERM = Duration.ofSeconds(5);

@@ -29,11 +29,13 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Three memory nodes of this JVM as one memory.
 @Timeout(120)
+@Tag("system")
 final class ClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final Duration TERM = Duration.ofSeconds(5);

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,7 @@ final class DiscoveryTest {
     }
 
     @Test
+    @Tag("system")
     void aSingleAddressWithoutARoleIsAMemcached(@TempDir Path folder) throws IOException {
         try (Memcached server = Memcached.start(); MemoryNode node = node(0);
                 Rendezvous registry = Rendezvous.memcached(new MemcachedConf(server.host(), server.port()), "c", FOREVER);

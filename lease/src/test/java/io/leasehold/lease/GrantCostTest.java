@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// What a grant takes in requests, and in the node's heap.
 @Timeout(90)
+@Tag("system")
 final class GrantCostTest {
     private static final Duration TERM = Duration.ofSeconds(30);
     private static final NodeOptions OPTIONS = NodeOptions.ofMemory(4 << 20);

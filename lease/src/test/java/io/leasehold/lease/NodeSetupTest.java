@@ -119,6 +119,7 @@ final class NodeSetupTest {
     }
 
     @Test
+    @Tag("system")
     void aNodeWarnsBeyondLoopbackUnlessItAuthenticates() throws IOException {
         Certificates authority = new Certificates(folder);
         Certificates.Pair own = authority.issue("node");

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// A node takes up changed certificates, tokens and policies while it runs.
 @Timeout(120)
+@Tag("system")
 final class RenewalTest {
     private static final String FIRST = "first-0123456789abcdef";
     private static final String SECOND = "second-0123456789abcdef";

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import net.spy.memcached.MemcachedClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /// Real servers on two loopback addresses, behind a name that the test resolves.
 @Timeout(60)
+@Tag("system")
 final class MemcachedLinkTest {
     private static final InetAddress FIRST = InetAddress.ofLiteral("127.0.0.1");
     private static final InetAddress SECOND = InetAddress.ofLiteral("127.0.0.2");

@@ -31,10 +31,12 @@ import net.spy.memcached.transcoders.SerializingTranscoder;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("system")
 class MemcachedRendezvousTest implements RendezvousContract {
     private static final Duration ENDLESS = Duration.ofDays(1);
 

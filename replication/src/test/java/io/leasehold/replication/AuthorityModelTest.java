@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Has Spin search all states of `authority.pml` and `mapped.pml`, the models of the rules for one-sided and for mapped reads.
 @Timeout(600)
+@Tag("system")
 final class AuthorityModelTest {
     @TempDir
     Path scratch;

@@ -28,6 +28,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
+@Tag("system")
 final class BusyApplicationTest {
     /// The node lets a lease live so long, so that an unreplicated lock has to change its cell during a test.
     private static final Duration LIFE = Duration.ofSeconds(12);

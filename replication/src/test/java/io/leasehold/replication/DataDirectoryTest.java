@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// What a single durable node makes of its directory. Most tests begin with `format-1.zip`, which a node wrote in that format.
 @Timeout(120)
+@Tag("system")
 final class DataDirectoryTest {
     private static final NodeOptions NODE = NodeOptions.ofMemory(32 << 20);
 

@@ -10,6 +10,7 @@ import java.io.File;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A group is idle after most of its data has gone, so no further entries make a snapshot due.
 @Timeout(180)
+@Tag("system")
 final class DiskUseTest {
     private static final int KEYS = 30;
 

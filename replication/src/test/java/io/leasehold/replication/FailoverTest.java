@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Nodes stop, return, leave and join under a client's open handles. The trials do the same to real processes, and less politely.
 @Timeout(180)
+@Tag("system")
 final class FailoverTest {
     private static final int GROUP = 1;
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Groups move between nodes in this process, under open handles. The torture does the same with faults.
 @Timeout(300)
+@Tag("system")
 final class GroupMovesTest {
     @TempDir
     Path root;

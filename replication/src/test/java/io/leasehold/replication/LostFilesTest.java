@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// One file of a single node goes back, or is left as a power cut leaves it. The node has run twice, and taken a snapshot each time.
 @Timeout(120)
+@Tag("system")
 final class LostFilesTest {
     private static final NodeOptions NODE = NodeOptions.ofMemory(32 << 20);
     private static final String SNAPSHOT = "snapshot\\.[0-9_]+";

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The members of a durable cluster renew the certificates with which they dial each other.
 @Timeout(180)
+@Tag("system")
 final class MemberRenewalTest {
     private static final String TOKEN = "ops-0123456789abcdef";
 

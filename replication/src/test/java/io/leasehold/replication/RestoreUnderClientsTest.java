@@ -40,12 +40,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// All members are restored from copies of their directories while a client runs on. What it has got since the backup is given out again.
 @Timeout(300)
+@Tag("system")
 final class RestoreUnderClientsTest {
     private static final Duration HOUR = Duration.ofHours(1);
 

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A cluster is restored from a backup that was taken after its clocks had been ahead.
 @Timeout(180)
 @SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
+@Tag("system")
 final class RestoredTokensTest {
     @TempDir
     Path root;

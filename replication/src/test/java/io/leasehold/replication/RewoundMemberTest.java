@@ -20,12 +20,14 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Node 1 of three is put back to a backup.
 @Timeout(300)
+@Tag("system")
 final class RewoundMemberTest {
     private TestCluster cluster;
     private Leasehold client;

@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Three durable nodes that authenticate each other and their clients.
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class SecuredClusterTest {
     private static final String SECRET = "-0123456789abcdef";
 

@@ -53,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// One member's disk, memory or control thread fails while it runs. The trials have the faults that need a process of its own.
 @Timeout(180)
+@Tag("system")
 final class SickMemberTest {
     private static final int GROUP = 1;
     private static final NodeOptions NODE = NodeOptions.ofMemory(64 << 20);

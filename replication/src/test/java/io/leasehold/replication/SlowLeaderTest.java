@@ -20,12 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A leader is slow for longer than an attempt may take, and then forgets its clients, since its responses are long.
 @Timeout(180)
+@Tag("system")
 final class SlowLeaderTest {
     private static final int KEYS = 120;
     private static final byte[] DOCUMENT = new byte[1 << 20];

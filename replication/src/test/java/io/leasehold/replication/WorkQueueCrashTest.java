@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Work queues on node processes, while consumers and nodes are killed.
 @Timeout(300)
+@Tag("system")
 final class WorkQueueCrashTest {
     private static final int GROUP = 1;
 

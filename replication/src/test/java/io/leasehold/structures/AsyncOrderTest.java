@@ -36,6 +36,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// What one thread issues on a handle takes effect in that order, on each path and through broken connections.
 @Timeout(300)
+@Tag("system")
 final class AsyncOrderTest {
     private static final AtomicInteger NAMES = new AtomicInteger();
     private static final int ABSENT = -1;

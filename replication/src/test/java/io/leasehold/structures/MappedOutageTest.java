@@ -36,6 +36,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A mapping outlives its node, but no read believes it then. The nodes are processes on this host.
 @Timeout(240)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
+@Tag("system")
 final class MappedOutageTest {
     private static final Duration SHORT = Duration.ofSeconds(1);
 

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicNode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// Many tests run at once, each thread on a structure of its own, so that their writes share the entries and syncs of the logs.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class ReplicatedSuitesTest {
     private final ExecutorService threads = Executors.newFixedThreadPool(24);
     private TestCluster cluster;

@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Operations that the node runs for a client, alone and beside one-sided ones.
 @Timeout(120)
+@Tag("system")
 final class AccessPathTest implements RunSeed.Reported {
     private static final int THREADS = 6;
     private static final int EACH = Tier.of(300, 3_000);

@@ -33,6 +33,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The batches of asynchronous operations. A relay holds the first up, so that the others gather.
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // Programs ignore futures too, and the tests look at the effects.
+@Tag("system")
 final class AsyncPipelineTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 

@@ -23,11 +23,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// With [Protection#BLOCK] each block has a lease of its own, which serves until it ends, and a session holds no more than its share.
 @Timeout(120)
+@Tag("system")
 final class BlockLeasesTest {
     private static final int KEYS = 200;
     private static final Duration LIFE = Duration.ofSeconds(59);

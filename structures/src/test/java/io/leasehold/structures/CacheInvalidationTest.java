@@ -27,6 +27,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Once a change of a key has returned, no reader gets an older value.
 @Timeout(600)
+@Tag("system")
 final class CacheInvalidationTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int KEYS = 48;

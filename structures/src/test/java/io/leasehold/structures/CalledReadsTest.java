@@ -11,11 +11,13 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// The queries of a hot map run without the engine's locks, and still see each entry as it was at some moment of the call.
 @Timeout(180)
+@Tag("system")
 public final class CalledReadsTest implements RunSeed.Reported {
     private static final int KEYS = 4;
     private static final int READERS = 3;

@@ -33,12 +33,14 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What becomes of structures on three memory nodes, each a process, when one of those is killed.
 @Timeout(240)
+@Tag("system")
 final class ClusterDeathTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /// Longer than a test may take: an operation whose node is dead has to fail without waiting for a timeout.

@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Structures that lie on three memory nodes of this JVM.
 @Timeout(180)
+@Tag("system")
 final class ClusterStructuresTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final MapOptions MAP = MapOptions.defaults().withGroupsPerSubtable(4);

@@ -36,6 +36,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Long values, scans, batches and waits that the node runs for a client, checked against one-sided clients of the same structure.
 @Timeout(120)
+@Tag("system")
 final class CompleteCallsTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
 

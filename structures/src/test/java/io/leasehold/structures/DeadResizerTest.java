@@ -29,12 +29,14 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The node finishes a split or a merge whose one-sided client has died, so that a handle that calls needs no lease.
 @Timeout(120)
+@Tag("system")
 final class DeadResizerTest {
     private static final MapOptions OPTIONS = MapWorld.OPTIONS.withTimeout(Duration.ofSeconds(60));
     /// A freeze has a step for each slot, and they are all alike.

@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Node 0 is given up while it runs on with all that it had. The nodes reach each other only through relays, which are cut unless a test
 /// restores them, so that the node learns nothing and the clients must.
 @Timeout(120)
+@Tag("system")
 final class DiscardedNodeTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

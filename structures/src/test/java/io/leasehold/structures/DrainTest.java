@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// A drain that returns has emptied its node, whatever else goes on. Each test switches that node off, and looks for all data.
 @Timeout(120)
+@Tag("system")
 final class DrainTest {
     private static final Map<Integer, Integer> ENTRIES = IntStream.range(0, 200).boxed().collect(Collectors.toMap(key -> key, key -> key));
 

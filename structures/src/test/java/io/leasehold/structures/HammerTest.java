@@ -4,6 +4,7 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.testsupport.Tier;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// segment turns: see [HammerRun].
 ///
 /// Runs for half a minute in the long tier, or `-Dleasehold.hammer.seconds`.
+@Tag("system")
 final class HammerTest {
     private static final int THREADS = 10;
     private static final long SECONDS = Long.getLong("leasehold.hammer.seconds", Tier.of(2, 30));

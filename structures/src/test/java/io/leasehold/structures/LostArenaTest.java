@@ -15,11 +15,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// A named arena whose header is at a node that has died, while other nodes have its parts.
 @Timeout(120)
+@Tag("system")
 final class LostArenaTest {
     @AutoClose
     private final TestCluster cluster = TestCluster.inMemory(0);

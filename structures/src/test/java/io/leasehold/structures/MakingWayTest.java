@@ -24,11 +24,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Caches on a full node, and expiry that needs no client.
 @Timeout(120)
+@Tag("system")
 final class MakingWayTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int MIB = 1 << 20;

@@ -37,6 +37,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -183,6 +184,7 @@ public final class MappedProtectionTest implements RunSeed.Reported {
     }
 
     @Test
+    @Tag("system")
     void aWithdrawnTokenEndsTheFilesOfASessionThatHasLeft(@TempDir Path directory) throws IOException {
         Certificates authority = new Certificates(directory);
         Certificates.Pair pair = authority.issue("node");

@@ -41,6 +41,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -55,6 +56,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass
 @EnumSource(value = Link.class, names = {"LOCAL", "SHARED_MEMORY"})
 @EnabledOnOs(value = OS.LINUX, disabledReason = "mapped reads need Linux")
+@Tag("system")
 public final class MappedReadsTest implements RunSeed.Reported {
     private static final int KEYS = 4;
 

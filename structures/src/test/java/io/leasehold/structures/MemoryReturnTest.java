@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Memory that holds no data goes back to the node, and serves any structure.
 @Timeout(180)
+@Tag("system")
 final class MemoryReturnTest {
     private static final String SHAPES = "shapes";
     private static final Duration LONG = Duration.ofSeconds(90);

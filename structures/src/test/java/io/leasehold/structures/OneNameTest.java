@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Programs with one address and with a list, on volatile nodes that no command has told of each other.
 @Timeout(120)
 @SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
+@Tag("system")
 final class OneNameTest {
     @AutoClose
     private final TestCluster cluster = TestCluster.inMemory(3);

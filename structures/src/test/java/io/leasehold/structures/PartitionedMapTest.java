@@ -55,6 +55,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// A map of an unreplicated cluster, whose nodes die, come and go.
 @Timeout(180)
+@Tag("system")
 final class PartitionedMapTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Map<Integer, Long> ENTRIES = IntStream.range(0, 600).boxed().collect(Collectors.toMap(key -> key, key -> 0L));

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Small structures are small, they grow without tuning, and large values fit.
 @Timeout(180)
+@Tag("system")
 final class SizesTest {
     private static final String SHAPES = "io.leasehold.structures.Clusters#shapes";
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Every object of the verbs layer may be closed by one thread while others use it: they are told by a typed exception or a
 /// status, nobody hangs, nothing is left, and the JVM lives.
 @Timeout(180)
+@Tag("system")
 final class CallStormTest implements RunSeed.Reported {
     private static final int MEMORY_BYTES = 1 << 16;
     private static final int CALLS = 3_000;

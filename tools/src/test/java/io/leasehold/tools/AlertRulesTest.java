@@ -8,12 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Has `promtool` evaluate the shipped rules on series with one sample a minute.
 @Timeout(120)
+@Tag("system")
 final class AlertRulesTest {
     private static final Path RULES = Path.of("dist/alerts.yml").toAbsolutePath();
 

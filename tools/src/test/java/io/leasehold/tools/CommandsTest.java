@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The commands on structures, at a real node.
 @Timeout(60)
+@Tag("system")
 final class CommandsTest {
     @AutoClose
     private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20)

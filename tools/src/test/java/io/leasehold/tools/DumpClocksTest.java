@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `dump` and `restore` on a host whose date is wrong, at real nodes.
 @Timeout(180)
+@Tag("system")
 final class DumpClocksTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration MARGIN = Duration.ofMinutes(5);

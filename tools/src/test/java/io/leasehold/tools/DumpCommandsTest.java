@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `dump` and `restore`, at real nodes.
 @Timeout(180)
+@Tag("system")
 final class DumpCommandsTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration TERM = Duration.ofSeconds(30);

@@ -49,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `dump` of durable members, while they run and when they have stopped.
 @Timeout(240)
+@Tag("system")
 final class DumpMembersTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration LONG = Duration.ofSeconds(60);

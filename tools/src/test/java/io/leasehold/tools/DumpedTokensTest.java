@@ -7,12 +7,14 @@ import io.leasehold.structures.RemoteLock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A new cluster replaces one whose clock was once ahead.
 @Timeout(180)
+@Tag("system")
 final class DumpedTokensTest {
     @TempDir
     Path root;

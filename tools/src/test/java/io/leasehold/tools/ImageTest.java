@@ -9,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// What can be checked of the container image without an engine.
 @Timeout(120)
+@Tag("system")
 final class ImageTest {
     @Test
     void itsModulesRunANodeWithTheJmxAgent() throws Exception {

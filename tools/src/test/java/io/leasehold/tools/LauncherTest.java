@@ -8,6 +8,7 @@ import io.leasehold.testsupport.Jvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The launcher's functions, in bash.
 @EnabledOnOs(OS.LINUX)
 @Timeout(120)
+@Tag("system")
 final class LauncherTest {
     private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
     /// Stands for `java` in a training: it notes what it has inherited, and writes the cache that it is asked for.

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `members`, and `status` of durable nodes, at real nodes.
 @Timeout(120)
+@Tag("system")
 final class MembersCommandTest {
     private static final Duration LONG = Duration.ofSeconds(60);
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `leasehold node` in a process of its own, with its HTTP server.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class NodeCommandTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int ENDED_BY_SIGTERM = 143;

@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `dump` and `restore` beside other commands, at a real node.
 @Timeout(180)
+@Tag("system")
 final class OverlappingDumpsTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final List<Integer> ELEMENTS = IntStream.range(0, 3000).boxed().toList();

@@ -84,6 +84,7 @@ final class ShellCommandTest {
 
     @Tag("long")
     @Test
+    @Tag("system")
     void aPromptCompletesNames_andRemembersItsLines(@TempDir Path home) throws Exception {
         shell.ok("put", "greetings", "k", "hello");
         // The second types the arrow to the last line.

@@ -28,12 +28,14 @@ import java.util.stream.IntStream;
 import javax.cache.Cache;
 import javax.cache.configuration.MutableConfiguration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The real codecs write all values here, so that the command line cannot drift from their formats.
 @Timeout(120)
+@Tag("system")
 final class ShownValuesTest {
     private static final String SPRING = "spring-object/1";
 

@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Input is read as it was meant, or is refused and changes nothing.
 @Timeout(120)
+@Tag("system")
 final class SlipsTest {
     @AutoClose
     private final MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(8 << 20));

@@ -21,12 +21,14 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What an operator sees of a cluster with a sick member. The long tier uses a browser, and leaves its screenshots in `target`.
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class StatusPageTest {
     private static final Duration LONG = Duration.ofMinutes(2);
     private static final Path ALERTS = Path.of("dist/alerts.yml");

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A node and `dump` on a simulated disk that [refuses what Windows does][Disk#refuseAsWindows].
 @EnabledOnOs(OS.LINUX)
 @Timeout(180)
+@Tag("system")
 final class WindowsDiskTest {
     private static final String WINDOWS = "-Dos.name=Windows 11";
     private static final String LINUX = "-Dos.name=Linux";

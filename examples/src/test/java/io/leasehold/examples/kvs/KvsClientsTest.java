@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Foreign clients, and the tests and benchmarks of foreign clients, as they are, against the program: a process of its own.
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
+@Tag("system")
 final class KvsClientsTest {
     private static final int PATIENCE_SECONDS = 120;
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// What the server says, byte by byte, and what clients may use of it.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("system")
 final class KvsProtocolTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /// Only the time that a test adds to the server's clock reaches these timeouts.

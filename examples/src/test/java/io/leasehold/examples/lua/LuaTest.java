@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Compares the example with the program `lua5.4`. The tests fail if that or its library is missing.
 @EnabledOnOs(OS.LINUX)
 @Timeout(180)
+@Tag("system")
 final class LuaTest {
     private final List<Process> started = new ArrayList<>();
 

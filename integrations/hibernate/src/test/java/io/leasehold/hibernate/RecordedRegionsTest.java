@@ -21,6 +21,7 @@ import org.hibernate.KeyType;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 /// A line of the recording has a cache, its value codec, a key and a value. Values begin with a digest of the [Model] and of Hibernate's
 /// version. When either changes, 0.4.0 has to write the recording again.
 @Timeout(120)
+@Tag("system")
 final class RecordedRegionsTest {
     private static final Path RECORDING = Path.of("src/test/resources/recorded-0.4.0.tsv");
     private static final Model.RateKey READ = new Model.RateKey(1, Model.Size.M);

@@ -36,6 +36,7 @@ import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Two session factories stand for two processes. They share only the database and the node.
 @Timeout(300)
+@Tag("system")
 class RegionFactoryTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int ROWS = 300;

@@ -18,6 +18,7 @@ import org.hibernate.LazyInitializationException;
 import org.hibernate.SessionFactory;
 import org.hibernate.jpa.HibernatePersistenceConfiguration;
 import org.hibernate.tool.schema.Action;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -34,6 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// What Hibernate, Spring Security and Jackson make, as keys and values.
 @Timeout(300)
+@Tag("system")
 class FrameworkObjectsTest {
     private static final ApplicationContextRunner SHOP = new ApplicationContextRunner().withUserConfiguration(Shop.class)
             .withConfiguration(AutoConfigurations.of(LeaseholdAutoConfiguration.class))

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.SpringApplication;
@@ -22,6 +23,7 @@ import org.springframework.context.annotation.Import;
 
 /// Runs an application on the jars of Spring Boot 3.5, which the build has put into `target/older-boot`.
 @Timeout(300)
+@Tag("system")
 class OlderBootTest {
     private static final Pattern SHARED_JARS =
             Pattern.compile("leasehold-(?!hibernate)|guava|failureaccess|caffeine|hash4j|objenesis|micrometer-(commons|observation)"

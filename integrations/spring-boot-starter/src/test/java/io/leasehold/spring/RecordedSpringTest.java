@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -42,6 +43,7 @@ import org.springframework.data.domain.Sort;
 ///
 /// A line of the recording has a structure, its value codec, a key and a value. It names the nested classes, which must stay as they are.
 @Timeout(120)
+@Tag("system")
 final class RecordedSpringTest {
     private static final Path RECORDING = Path.of("src/test/resources/recorded-0.4.0.tsv");
     private static final String CACHE = "books";

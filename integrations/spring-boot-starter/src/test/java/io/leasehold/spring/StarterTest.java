@@ -38,6 +38,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// Two contexts stand for two processes.
 @Timeout(300)
+@Tag("system")
 class StarterTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final NodeOptions NODE = NodeOptions.ofMemory(64 << 20);

@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hibernate.annotations.Cache;
 import org.hibernate.annotations.CacheConcurrencyStrategy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
@@ -53,6 +54,7 @@ import org.springframework.web.server.session.WebSessionManager;
 
 /// Whole applications, with all that Spring Boot configures by itself.
 @Timeout(300)
+@Tag("system")
 class WebApplicationTest {
     @Entity(name = "Visit")
     @Cache(usage = CacheConcurrencyStrategy.READ_WRITE)

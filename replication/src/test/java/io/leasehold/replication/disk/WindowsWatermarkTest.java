@@ -7,6 +7,7 @@ import io.leasehold.testsupport.Jvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A watermark on a simulated disk that [refuses what Windows does][Disk#refuseAsWindows].
 @EnabledOnOs(OS.LINUX)
 @Timeout(120)
+@Tag("system")
 final class WindowsWatermarkTest {
     public static void main(String[] arguments) throws IOException {
         Path root = Path.of(arguments[0]);

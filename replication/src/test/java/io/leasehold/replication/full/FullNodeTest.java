@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// stay within the size that it has announced.
 @EnabledOnOs(OS.LINUX)
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class FullNodeTest implements RunSeed.Reported {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final String G1 = "-XX:+UseG1GC";

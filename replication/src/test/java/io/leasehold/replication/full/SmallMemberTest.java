@@ -10,12 +10,14 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A member has less room than the data of its group needs.
 @Timeout(240)
+@Tag("system")
 final class SmallMemberTest {
     private static final List<byte[]> JOBS = Collections.nCopies(25, new byte[20_000]);
 

@@ -62,12 +62,14 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.ResourceSemaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A real replica on node 0, whose leaders the test plays. The thread that writes its log waits until the test lets it go.
 @Timeout(120)
+@Tag("system")
 final class RaftRpcHandlerTest {
     private static final String LOG_THREAD = "SegmentedRaftLogWorker.runWorker";
     private static final int GROUP = 1;

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What entries mean, without Raft.
 @Timeout(120)
+@Tag("system")
 final class GroupStateMachineTest implements RunSeed.Reported {
     private static final long ROOM = 1 << 30;
     private static final Duration PATIENCE = Duration.ofSeconds(25);

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What the probes and the metrics of embedded nodes say, against what their clients meet.
 @Timeout(120)
+@Tag("system")
 final class SignalsTest {
     private static final double WARNING = 0.8;
 

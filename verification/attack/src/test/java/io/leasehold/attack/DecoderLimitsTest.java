@@ -12,6 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The limits of size and nesting, which the fuzzer's inputs are too short to reach.
 @Timeout(120)
+@Tag("system")
 final class DecoderLimitsTest {
     private static final int FILE_BYTES_MAX = 1 << 20;
 

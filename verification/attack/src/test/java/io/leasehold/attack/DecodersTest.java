@@ -17,6 +17,7 @@ import picocli.CommandLine;
 
 /// What others have written may be anything: decoders refuse it as they say, and read what is right.
 @Timeout(900)
+@Tag("system")
 final class DecodersTest {
     static List<Decoder> decoders() {
         return Decoders.all();

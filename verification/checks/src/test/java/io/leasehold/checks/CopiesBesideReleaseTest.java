@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Directories are copied while members of 0.4.0 run.
 @Timeout(600)
 @ExtendWith(ReleasesFirst.class)
+@Tag("system")
 final class CopiesBesideReleaseTest {
     @TempDir
     Path root;

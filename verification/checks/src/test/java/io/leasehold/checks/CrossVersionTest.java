@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(ReleasesFirst.class)
+@Tag("system")
 final class CrossVersionTest {
     static Stream<Arguments> deployments() {
         Stream<Arguments> all = Stream.of(Release.values()).flatMap(release -> Stream.of(Link.TCP, Link.SHARED_MEMORY).flatMap(link -> {

@@ -10,8 +10,10 @@ import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("system")
 final class ExemptionsTest {
     private static final String RELEASED = "lease/src/main/java/a/Pace.java";
     private static final String MOVED = "lease/src/main/java/b/Pace.java";

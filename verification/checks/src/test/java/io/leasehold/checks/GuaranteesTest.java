@@ -85,10 +85,22 @@ final class GuaranteesTest {
 
     @Test
     void eachGuaranteeHasMethodsInTheQuickTier_orNeedsADevice() throws IOException {
-        TestSources tests = new TestSources(Project.files(Project.ROOT, ".java").stream()
-                .filter(file -> !Project.ROOT.relativize(file).toString().contains("target/")).toList());
         assertThat(faultsOf(Files.readString(Project.ROOT.resolve("docs/design/VERIFICATION.md")),
-                Files.readAllLines(Project.MODULE.resolve("guarantees.txt")), tests)).isEmpty();
+                Files.readAllLines(Project.MODULE.resolve("guarantees.txt")), projectTests())).isEmpty();
+    }
+
+    @Test
+    void theBasicTestsHoldWhatTheManualSaysOfThem() throws IOException {
+        TestSources tests = projectTests();
+        assertThat(List.of("SharedMemoryLeaseProperties", "HostileTcpLeaseProperties", "LocalThreadsLeaseProperties", "ForgedPointersTest",
+                "StructureContractTest", "SimulationTest", "ProcessesTest"))
+                .allSatisfy(name -> assertThat(tests.of(name)).isNotEmpty().allMatch(TestMethod::isBasic));
+        assertThat(tests.of("MigrationTest")).isNotEmpty().noneMatch(TestMethod::isBasic);
+    }
+
+    private static TestSources projectTests() throws IOException {
+        return new TestSources(Project.files(Project.ROOT, ".java").stream()
+                .filter(file -> !Project.ROOT.relativize(file).toString().contains("target/")).toList());
     }
 
     @ParameterizedTest

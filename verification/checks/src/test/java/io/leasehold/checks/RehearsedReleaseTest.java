@@ -6,6 +6,7 @@ import io.leasehold.rig.Child;
 import io.leasehold.testsupport.Jvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Shows that the rehearsal can fail, by giving it the nodes of a release with a known fault.
 @Timeout(600)
 @ExtendWith(ReleasesFirst.class)
+@Tag("system")
 final class RehearsedReleaseTest {
     @Test
     void itFindsThat040TakesACopyForItsMember(@TempDir Path directory) throws Exception {

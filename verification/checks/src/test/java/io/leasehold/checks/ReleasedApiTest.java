@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Checks that a program written against a release still links and compiles, and that a script still finds its commands.
+@Tag("system")
 final class ReleasedApiTest {
     private static final Pattern EXPORT = Pattern.compile("(?m)^\\s*exports ([\\w.]+);");
     /// The packages of the modules without a descriptor. `replication` has no API: programs reach it through `lease`.

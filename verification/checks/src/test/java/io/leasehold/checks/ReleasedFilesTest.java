@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Opens the data directories and the dumps that [Recorder] had the releases write. Each node was killed, so its logs are still open.
 @Timeout(180)
 @ExtendWith(ReleasesFirst.class)
+@Tag("system")
 final class ReleasedFilesTest {
     private static final int ROUNDS = 2;
 

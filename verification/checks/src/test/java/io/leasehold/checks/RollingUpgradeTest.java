@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(ReleasesFirst.class)
+@Tag("system")
 final class RollingUpgradeTest {
     @TempDir
     Path directory;

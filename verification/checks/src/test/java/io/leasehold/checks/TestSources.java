@@ -32,7 +32,8 @@ final class TestSources {
     /// Of those that a method and its class state, the last one counts.
     enum Runs { QUICK, LONG, ON_DEVICE, NEVER }
 
-    record TestMethod(String name, Runs runs) {
+    /// @param isBasic whether it lacks the tag `system`
+    record TestMethod(String name, Runs runs, boolean isBasic) {
     }
 
     private static final Pattern TEST = Pattern.compile("[@.](Test|TestFactory|ParameterizedTest|RepeatedTest|Property|Example)\\b");
@@ -54,6 +55,7 @@ final class TestSources {
     private List<TestMethod> testsOf(ClassTree type) {
         List<ClassTree> hierarchy = hierarchyOf(type).toList();
         Runs ofClass = hierarchy.stream().map(one -> stated(one.getModifiers())).reduce(Runs.QUICK, Comparators::max);
+        boolean isBasic = hierarchy.stream().allMatch(one -> isBasic(one.getModifiers()));
         Map<String, MethodTree> methods = new TreeMap<>();
         for (ClassTree owner : hierarchy) {
             for (Tree member : owner.getMembers()) {
@@ -63,8 +65,12 @@ final class TestSources {
             }
         }
         return methods.values().stream().filter(method -> TEST.matcher(method.getModifiers().toString()).find())
-                .map(method -> new TestMethod(method.getName().toString(), Comparators.max(ofClass, stated(method.getModifiers()))))
-                .toList();
+                .map(method -> new TestMethod(method.getName().toString(), Comparators.max(ofClass, stated(method.getModifiers())),
+                        isBasic && isBasic(method.getModifiers()))).toList();
+    }
+
+    private static boolean isBasic(ModifiersTree modifiers) {
+        return !modifiers.toString().contains("Tag(\"system\")");
     }
 
     /// A class comes before those whose methods it overrides.

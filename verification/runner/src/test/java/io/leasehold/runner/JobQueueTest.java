@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// No run counts as a success unless each of its classes has run to its end and passed.
 @Timeout(300)
+@Tag("system")
 final class JobQueueTest {
     @TempDir
     Path directory;

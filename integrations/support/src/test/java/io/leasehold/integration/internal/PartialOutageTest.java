@@ -15,11 +15,13 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// One node of three is down.
 @Timeout(180)
+@Tag("system")
 class PartialOutageTest {
     private static final byte[] OLD = {1};
     private static final List<String> KEYS = IntStream.range(0, 90).mapToObj(key -> "key" + key).toList();

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// The data path makes no garbage: neither where requests are posted and completions polled, nor in the threads of a link.
 @Tag("optimised")
+@Tag("system")
 final class AllocationTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final int WARM_UP = 20_000;

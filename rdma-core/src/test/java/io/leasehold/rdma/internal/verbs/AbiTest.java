@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The table of [Abi] beside what the C compiler makes of the headers of libibverbs, where both are installed.
+@Tag("system")
 final class AbiTest {
     private static final Map<String, Integer> EXPECTED = new LinkedHashMap<>();
     private static final Map<String, Integer> OF_CONNECTIONS = new LinkedHashMap<>();

@@ -26,12 +26,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Connection set-up with TLS between devices on a [FakeCard].
 @Timeout(60)
+@Tag("system")
 final class HandshakeFactoryTest {
     private static final String TOKEN = "secret-0123456789";
     private static final Duration TIMEOUT = Duration.ofSeconds(8);

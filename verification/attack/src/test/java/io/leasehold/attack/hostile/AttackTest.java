@@ -16,6 +16,7 @@ import picocli.CommandLine;
 
 /// Hostile clients get nothing, and the report says so; where the node's device lies they get something, and it says that.
 @Timeout(600)
+@Tag("system")
 final class AttackTest {
     /// With 0, each attack runs exactly one round.
     private static final String SECONDS = "--seconds=" + Tier.of(0.0, 0.5);

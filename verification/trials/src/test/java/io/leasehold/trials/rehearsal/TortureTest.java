@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Processes that are killed and paused harm nobody else, and each injected fault is found.
 @EnabledOnOs({OS.LINUX, OS.MAC})
 @Timeout(1800)
+@Tag("system")
 final class TortureTest implements RunSeed.Reported {
     private static final int CLIENTS = Tier.of(Torture.CLIENTS_MIN, 8);
     /// Only a hang takes this long. `bin/leasehold torture` checks that a wait is shorter than a lease.

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// A leader loses its peers, while a reader holds leases on its copy and can still reach it.
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
 final class DeposedLeaderTest {
     private static final String KEY = "key";
     /// With all clocks so much slower, an authority lasts 10 s, and Ratis elects a leader as fast as ever.

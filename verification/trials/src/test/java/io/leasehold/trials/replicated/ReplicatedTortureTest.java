@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Short runs of `bin/leasehold torture --replicas 3`. `-Dleasehold.seed=s` chooses the order of the strikes.
 @EnabledOnOs({OS.LINUX, OS.MAC})
 @Timeout(900)
+@Tag("system")
 final class ReplicatedTortureTest implements RunSeed.Reported {
     /// A run ends at the first failure, which is usually in the first round.
     private static final int MUTANT_ROUNDS_MAX = 12;
