@@ -241,7 +241,7 @@ main() {
     say "$host at $(host_field "$host" 2)"
   done
   trap - EXIT
-  say "the cluster '$name' is up: $(($(hosts_of node | wc -l) - spares)) nodes, $(hosts_of client | wc -l) clients; down.sh takes it away"
+  say "the cluster '$name' is up: $(($(hosts_of node | wc -l) - spares)) nodes, $(($(hosts_of client | wc -l))) clients; down.sh takes it away"
 }
 
 main "$@"
