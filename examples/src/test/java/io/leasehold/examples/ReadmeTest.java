@@ -44,7 +44,7 @@ final class ReadmeTest {
 
             RemoteAddress page = client.session().allocate(4096);
             try (Lease lease = client.session().acquireWrite(page, 4096, Duration.ofSeconds(1))) {
-                lease.write(0, new byte[] {1, 2, 3});
+                lease.compareAndSwap(0, 0, 42);
                 lease.fetchAndAdd(8, 1);
                 lease.extend(Duration.ofSeconds(1));  // one compare-and-swap: the node's CPU takes no part
             }                                         // the key is dead when close() returns
