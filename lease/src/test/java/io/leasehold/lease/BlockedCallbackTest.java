@@ -7,11 +7,13 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(60)
+@Tag("system")
 final class BlockedCallbackTest {
     private static final Duration TERM = Duration.ofSeconds(2);
 

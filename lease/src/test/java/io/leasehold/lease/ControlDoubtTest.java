@@ -30,12 +30,14 @@ import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// A request that was sent and not answered is in doubt if the node may have changed something for it, and what the node hands out
 /// to nobody goes back.
 @Timeout(60)
+@Tag("system")
 class ControlDoubtTest {
     private static final long HEAP = 5;
     private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -21,12 +21,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Any address of a durable cluster leads to all members and to the same names.
 @Timeout(180)
+@Tag("system")
 final class ClusterIdentityTest {
     private static RemoteHashMap<Integer, Integer> map(Leasehold client, String name) {
         return client.map(name, Codec.INT, Codec.INT).open();

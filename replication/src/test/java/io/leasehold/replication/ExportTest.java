@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Copies of a running group.
 @Timeout(180)
+@Tag("system")
 final class ExportTest {
     /// So many values of [#FILLING] take four pages, and a leader is at most two ahead of its reader.
     private static final int KEYS = 100;

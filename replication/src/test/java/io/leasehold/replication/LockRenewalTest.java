@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The renewal of a lock lasts exactly as long as its hold.
 @Timeout(120)
 @SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
+@Tag("system")
 final class LockRenewalTest {
     @TempDir
     Path directory;

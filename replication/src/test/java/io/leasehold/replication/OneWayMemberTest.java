@@ -16,12 +16,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// All can call node 0, but it reaches the other members only through relays, which fail.
 @Timeout(300)
+@Tag("system")
 final class OneWayMemberTest {
     private static final int GROUP = 1;
 

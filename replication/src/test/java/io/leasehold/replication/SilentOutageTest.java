@@ -19,12 +19,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A network that drops all bytes, and closes no connection.
 @Timeout(120)
+@Tag("system")
 final class SilentOutageTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

@@ -15,12 +15,14 @@ import io.leasehold.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sessions with a durable cluster, of which one address goes to a node that is no member.
 @Timeout(180)
+@Tag("system")
 final class StrangersTest {
     /// A client that has lost a node tries again at least once a second.
     private static final Duration SOME_ATTEMPTS = Duration.ofMillis(1500);

@@ -22,12 +22,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A client keeps what it holds while its uploads are stuck in a slow link. Each test waits for renewals that the node has confirmed.
 @Timeout(120)
+@Tag("system")
 final class RenewalsBesideDataTest {
     private static final Duration TERM = Duration.ofSeconds(2);
     private static final byte[] UPLOAD = new byte[900_000];

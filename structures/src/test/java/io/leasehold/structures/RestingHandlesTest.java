@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// A handle that calls pays nothing for a rest, and keeps nothing alive through it.
 @Timeout(120)
+@Tag("system")
 final class RestingHandlesTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final MapOptions OPTIONS = MapOptions.defaults().withJanitorPause(Duration.ZERO);

@@ -7,12 +7,14 @@ import io.leasehold.lease.NodeOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Commands whose list of nodes mixes two clusters.
 @Timeout(120)
+@Tag("system")
 final class MixedClustersTest {
     @Test
     void theirNamesTellVolatileClustersApart_beforeEitherHasAnId() throws IOException {

@@ -26,12 +26,14 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What a running client remembers when `restore --replace` puts other structures under its names, or their volatile node restarts.
 @Timeout(180)
+@Tag("system")
 final class RestoreUnderHandlesTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final NodeOptions OPTIONS = NodeOptions.ofMemory(128 << 20);

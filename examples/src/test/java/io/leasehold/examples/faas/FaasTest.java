@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The chain, as `bin/leasehold example faas` runs it, and what a function cannot do.
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
+@Tag("system")
 final class FaasTest {
     private static final int PATIENCE_SECONDS = 120;
 

@@ -16,12 +16,14 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.server.DivisionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Ratis deposes and closes replicas on its own threads, and its getters throw if they meet that. The node must not stop for it.
 @Timeout(180)
+@Tag("system")
 final class ReplicaRacesTest {
     private static final int GROUP = 1;
 
