@@ -13,7 +13,8 @@ public enum Signal {
     ///
     /// @throws IOException if it was not sent, as to a process that is gone
     public void sendTo(long pid) throws IOException, InterruptedException {
-        if (new ProcessBuilder("kill", "-" + name(), Long.toString(pid)).inheritIO().start().waitFor() != 0) {
+        // The program `kill` is missing in slim images, and that of procps knows no CONT in a Turkish locale. The shell has its own.
+        if (new ProcessBuilder("sh", "-c", "kill -" + name() + " " + pid).inheritIO().start().waitFor() != 0) {
             throw new IOException("SIG" + name() + " was not sent to process " + pid);
         }
     }
