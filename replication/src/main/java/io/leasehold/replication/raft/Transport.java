@@ -27,6 +27,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
@@ -54,6 +55,7 @@ public final class Transport implements RaftServerRpc {
     private final IntFunction<@Nullable RunningReplica> replicas;
     private final GroupContext node;
     private final Heartbeats heartbeats;
+    private final Abdication abdication = new Abdication();
 
     /// What Ratis instantiates by its name.
     public static final class Type implements RpcType {
@@ -80,6 +82,7 @@ public final class Transport implements RaftServerRpc {
                     LogAppender appender = ServerFactory.super.newLogAppender(server, leader, follower);
                     Wakeup.install(appender);
                     transport.heartbeats.add(appender);
+                    transport.abdication.add(appender);
                     return appender;
                 }
 
@@ -129,6 +132,16 @@ public final class Transport implements RaftServerRpc {
         RunningReplica sender = replicas.apply(groupOf(header));
         if (sender == null || !node.condition().get().mayLead(groupOf(header))) {
             throw new Undelivered("this node cannot lead group " + groupOf(header) + " now", null);
+        }
+        return sender;
+    }
+
+    /// Ratis stamps each piece of a snapshot with the replica's present term, also if that belongs to another leader by now.
+    private RunningReplica leaderOfTerm(RaftRpcRequestProto header, long term) throws Undelivered {
+        RunningReplica sender = sender(header);
+        DivisionInfo role = sender.division().getInfo();
+        if (!role.isLeader() || role.getCurrentTerm() != term) {
+            throw new Undelivered("this node does not lead group " + groupOf(header) + " in term " + term, null);
         }
         return sender;
     }
@@ -197,7 +210,7 @@ public final class Transport implements RaftServerRpc {
         int follower = addresseeOf(header);
         SnapshotTransfers transfers;
         try {
-            transfers = sender(header).transfers();
+            transfers = leaderOfTerm(header, request.getLeaderTerm()).transfers();
         } catch (Undelivered e) {
             SnapshotTransfers.pause(node.timeouts().election());
             throw e;
@@ -229,6 +242,11 @@ public final class Transport implements RaftServerRpc {
     @Override
     public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request) throws IOException {
         return StartLeaderElectionReplyProto.parseFrom(send(ELECT, request.getServerRequest(), 0, request, node.timeouts().electionMax()));
+    }
+
+    @Override
+    public void notifyNotLeader(RaftGroupId group) {
+        abdication.complete(Names.group(group));
     }
 
     @Override
