@@ -15,8 +15,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /// The structures of a plan, and the threads that use them. For one thread.
 final class Application {
@@ -77,6 +79,11 @@ final class Application {
             subject.threads.add((random.nextInt(3) == 0 ? Thread.ofVirtual() : Thread.ofPlatform().daemon()).name(name).start(
                     () -> attempt(subject, name, () -> new Worker<>(subject, user).work(opensOften, () -> paceNanos, () -> isOver))));
         }
+    }
+
+    void repeat(RehearsedStructure<?> subject, String who, LongConsumer round) {
+        subject.threads.add(Thread.ofVirtual().name(who).start(() -> attempt(subject, who, () -> LongStream
+                .iterate(1, _ -> !isOver, last -> last + 1).forEach(round.andThen(_ -> LockSupport.parkNanos(50_000_000))))));
     }
 
     private void attempt(RehearsedStructure<?> subject, String who, Runnable task) {

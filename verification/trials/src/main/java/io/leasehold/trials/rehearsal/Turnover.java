@@ -22,6 +22,7 @@ import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -66,6 +67,13 @@ final class Turnover {
             }
         }
         application.start(List.of(client, client));
+        RehearsedHistory busy = application.recorded().getFirst();
+        RemoteHashMap<String, Long> map = Objects.requireNonNull(maps.get(busy));
+        application.repeat(busy, "the user of batches", round -> {
+            Map<String, Long> batch = IntStream.range(0, 64).boxed().collect(Collectors.toMap(key -> "batch " + key, _ -> round));
+            map.putAll(batch);
+            assertEquals(batch, map.getAll(batch.keySet()));
+        });
     }
 
     /// Nobody reads yet, so the history may have a write before its batch is sent.
