@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
@@ -16,6 +17,8 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Tier;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -58,6 +62,34 @@ public final class ReadPathTest {
         assertThat(pathIn(shared(), map -> map.path(AccessPath.ONE_SIDED))).contains("by one-sided verbs", "AccessPath.AUTOMATIC");
         assertThat(pathIn(shared().clients(usual -> usual.withDevice(DeviceOptions.soft().withLinks(Link.TCP, Link.SHARED_MEMORY)
                 .withSharedMemoryDirectory(elsewhere))), map -> map)).contains("another host", elsewhere.toString());
+    }
+
+    /// The resident KiB of this process's read-only mappings of a node's files, by their lines in `smaps`.
+    private static Map<String, Long> residentKibs() throws IOException {
+        return Pattern.compile("(?m)^(\\S+ r--s .*leasehold-pages.*)\\n(?:.*\\n)*?Rss: +(\\d+)")
+                .matcher(Files.readString(Path.of("/proc/self/smaps"))).results()
+                .collect(Collectors.toMap(found -> found.group(1), found -> Long.parseLong(found.group(2))));
+    }
+
+    private static long residentKibBeyond(Map<String, Long> earlier) throws IOException {
+        return Maps.filterKeys(residentKibs(), line -> !earlier.containsKey(line)).values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    @Test
+    void onlyWhatAReaderReadsBecomesResidentInIt() throws IOException {
+        int entries = 512;
+        int valueKib = 64;
+        try (TestCluster cluster = shared().memory(128 << 20).startAll()) {
+            var map = cluster.connect().map("map", Codec.INT, Codec.BYTES).timeout(TestCluster.LONG).open();
+            IntStream.range(0, entries).forEach(key -> map.set(key, new byte[valueKib << 10]));
+            Map<String, Long> earlier = residentKibs();
+            assertThat(map.readPath()).hasToString("mapped");
+            assertThat(map.get(7)).hasSize(valueKib << 10);
+            // The bound leaves room for a system that maps huge pages.
+            assertThat(residentKibBeyond(earlier)).isLessThan((long) entries * valueKib / 4);
+            IntStream.range(0, entries).forEach(key -> assertThat(map.get(key)).hasSize(valueKib << 10));
+            assertThat(residentKibBeyond(earlier)).isPositive();
+        }
     }
 
     @Test

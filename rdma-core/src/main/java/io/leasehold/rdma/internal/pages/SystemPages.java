@@ -12,9 +12,10 @@ public final class SystemPages {
     /// With larger pages a small structure would waste too much, so those systems share none.
     public static final int PAGE_BYTES = 4096;
 
-    private static final int PROT_READ = 1;
-    private static final int PROT_READ_WRITE = 3;
-    private static final int MAP_SHARED = 1;
+    static final int PROT_READ = 1;
+    static final int PROT_READ_WRITE = 3;
+    static final int MAP_SHARED = 1;
+
     private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
     private static final int MAP_FIXED = 0x10;
     private static final int MAP_POPULATE = 0x8000;
@@ -39,7 +40,7 @@ public final class SystemPages {
     }
 
     @SuppressWarnings("restricted")
-    private static MemorySegment map(long address, long bytes, int protection, int flags, int descriptor) throws IOException {
+    static MemorySegment map(long address, long bytes, int protection, int flags, int descriptor) throws IOException {
         long mapped = CLibrary.callByName("mmap", address, bytes, protection, flags, descriptor, 0);
         if (mapped == MAP_FAILED) {
             throw new IOException("the system has refused to map " + bytes + " bytes; see vm.max_map_count and the limits on memory");
@@ -58,6 +59,8 @@ public final class SystemPages {
 
     /// Maps a file for as long as the result is reachable, so no reader ever meets a hole. [#blank] lets go of the file earlier.
     ///
+    /// A page enters this process only when it is read. Populating would make a whole map count as the reader's for the OOM killer.
+    ///
     /// @param whenUnmapped runs on the thread of a cleaner
     /// @throws IOException also if the file is shorter, or could become so. A read behind its end would kill this process.
     @SuppressWarnings("restricted")
@@ -66,7 +69,7 @@ public final class SystemPages {
         if (seals < 0 || (seals & F_SEAL_SHRINK) == 0 || CLibrary.callByName("lseek", descriptor, 0, SEEK_END) < bytes) {
             throw new IOException("a file is not sealed at a length of " + bytes + " bytes");
         }
-        return map(0, bytes, PROT_READ, MAP_SHARED | MAP_POPULATE, descriptor).reinterpret(Arena.ofAuto(), pages -> {
+        return map(0, bytes, PROT_READ, MAP_SHARED, descriptor).reinterpret(Arena.ofAuto(), pages -> {
             unmap(pages);
             whenUnmapped.run();
         });
