@@ -86,7 +86,6 @@ public final class CLibrary {
         } catch (Throwable e) {
             throw new IllegalStateException(name, e);
         }
-        throw errno == ENOENT ? new NoSuchFileException(subject)
-                : new IOException(name + " of " + subject + " failed with errno " + errno);
+        throw errno == ENOENT ? new NoSuchFileException(subject) : new ErrnoException(name, subject, errno);
     }
 }

@@ -54,6 +54,8 @@ final class PageMover {
     private volatile boolean isClosed;
     private boolean isPreparing;
     private @Nullable String failure;
+    /// Readers try again every second, and a limit of the system may last for months.
+    private @Nullable String loggedFailure;
     /// Of the spaces that are entering or shown.
     private long shownBytes;
     private long lastSerial;
@@ -275,11 +277,15 @@ final class PageMover {
 
     /// The next poll tries again to move what is leaving.
     private void fail(Exception cause) {
-        if (failure == null) {
-            LOG.log(leaving.isEmpty() ? Level.WARNING : Level.ERROR, leaving.isEmpty() ? "the node cannot map a heap, so its readers call"
-                    : "the node cannot take a heap from readers whose right has ended, and keeps trying", cause);
+        String reason = "the node cannot share its memory: " + cause.getMessage();
+        if (!leaving.isEmpty() && failure == null) {
+            LOG.log(Level.ERROR, "the node cannot take a heap from readers whose right has ended, and keeps trying", cause);
+        } else if (leaving.isEmpty() && !reason.equals(loggedFailure)) {
+            // Only the stack of a bug tells anything.
+            LOG.log(Level.WARNING, "readers call for now, since " + reason, cause instanceof IOException ? null : cause);
+            loggedFailure = reason;
         }
-        failure = "the node cannot make a file: " + cause.getMessage();
+        failure = reason;
         entering.forEach(space -> shownBytes -= space.reservedBytes());
         entering.clear();
         isPreparing = false;
