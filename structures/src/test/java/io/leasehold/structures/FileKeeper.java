@@ -30,7 +30,9 @@ import java.util.concurrent.locks.LockSupport;
 /// A reader that breaks the rules, in a process of its own. It keeps every descriptor and mapping that it gets, and obeys lines.
 public final class FileKeeper {
     /// The ways in which it tries to change a file.
-    enum Attack { WRITE, WRITE_REOPENED, MAP_WRITABLE, UNPROTECT, SHORTEN, LENGTHEN, PUNCH_HOLE, REMOVE_PAGES }
+    enum Attack {
+        WRITE, WRITE_AT_START, WRITE_REOPENED, MAP_WRITABLE, UNPROTECT, SHORTEN, TRUNCATE_REOPENED, LENGTHEN, PUNCH_HOLE, REMOVE_PAGES
+    }
 
     private static final int READ = 1;
     private static final int READ_WRITE = 3;
@@ -132,11 +134,15 @@ public final class FileKeeper {
         long junk = arena.allocate(4096).fill((byte) -1).address();
         return switch (attack) {
             case WRITE -> CLibrary.callByName("pwrite", descriptor, junk, 4096, page) > 0;
+            case WRITE_AT_START -> CLibrary.callByName("lseek", descriptor, 0, 0) == 0
+                    && CLibrary.callByName("write", descriptor, junk, 4096) > 0;
             case WRITE_REOPENED -> CLibrary.callByName("pwrite", CLibrary.callByName("open",
                     arena.allocateFrom("/proc/self/fd/" + descriptor).address(), 2), junk, 4096, page) > 0;
             case MAP_WRITABLE -> map(one.file, READ_WRITE).fill((byte) -1).byteSize() > 0;
             case UNPROTECT -> (int) CLibrary.callByName("mprotect", one.pages.address() + page, 4096, READ_WRITE) == 0;
             case SHORTEN -> (int) CLibrary.callByName("ftruncate", descriptor, page) == 0;
+            case TRUNCATE_REOPENED -> (int) CLibrary.callByName("open", arena.allocateFrom("/proc/self/fd/" + descriptor).address(),
+                    2 | 0x200) >= 0;
             case LENGTHEN -> (int) CLibrary.callByName("ftruncate", descriptor, 2 * one.file.bytes()) == 0;
             case PUNCH_HOLE -> (int) CLibrary.callByName("fallocate", descriptor, 3, page, 4096) == 0;
             case REMOVE_PAGES -> (int) CLibrary.callByName("madvise", one.pages.address() + page, 4096, 9) == 0;

@@ -1,5 +1,6 @@
 package io.leasehold.rdma.internal.soft;
 
+import io.leasehold.rdma.internal.pages.SharedDirectory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -24,10 +25,12 @@ public final class RingDirectory {
     static final Duration STALE = Duration.ofMinutes(2);
 
     private final Path directory;
+    private final SharedDirectory remembered;
     private final SecureRandom random = new SecureRandom();
 
     private RingDirectory(Path directory) {
         this.directory = directory;
+        remembered = SharedDirectory.remember(directory);
     }
 
     /// Tries that files can be made, mapped and removed here, and sweeps away what is stale.
@@ -67,6 +70,16 @@ public final class RingDirectory {
                     LOG.log(System.Logger.Level.DEBUG, "not sweeping {0}: {1}", file, e);
                 }
             }
+        }
+    }
+
+    /// Makes the directory again if it has been removed.
+    void restore() {
+        try {
+            remembered.restore();
+        } catch (IOException e) {
+            // If a connection suffers from that, its own failure is logged.
+            LOG.log(System.Logger.Level.DEBUG, "not restoring {0}: {1}", directory, e);
         }
     }
 

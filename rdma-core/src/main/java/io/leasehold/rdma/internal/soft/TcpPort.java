@@ -168,7 +168,12 @@ final class TcpPort {
     /// Finds out whether the peer can share memory with this process, if both want that.
     private PeerConnection agree(SocketChannel channel, Hello hello) throws IOException {
         RingDirectory directory = device.ringDirectory();
-        boolean wanted = directory != null && (hello.links() & Hello.SHARED_MEMORY) != 0 && PeerConnection.isToItself(channel);
+        if (directory == null || !PeerConnection.isToItself(channel)) {
+            return new PeerConnection(channel, null);
+        }
+        // Also for a peer that does not ask for the link: it may have found no directory.
+        directory.restore();
+        boolean wanted = (hello.links() & Hello.SHARED_MEMORY) != 0;
         return new PeerConnection(channel,
                 wanted ? PeerConnection.offer(channel, directory, NicClock.deadline(HELLO_PATIENCE)) : null);
     }

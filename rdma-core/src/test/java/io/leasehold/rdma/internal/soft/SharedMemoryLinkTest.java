@@ -21,6 +21,7 @@ import io.leasehold.rdma.internal.NicClock;
 import io.leasehold.testsupport.Tier;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
@@ -78,6 +79,26 @@ final class SharedMemoryLinkTest {
         assertThat(files("a")).isEmpty();
         assertThat(wireBetween(in("a", REMOTE), in("a", REMOTE.withLinks(Link.SHARED_MEMORY)))).isInstanceOf(RingWire.class);
         assertThat(wireBetween(REMOTE, REMOTE)).as("the default directory").isInstanceOf(RingWire.class);
+    }
+
+    /// At a logout, systemd removes the user's directories from `/dev/shm`.
+    @Test
+    void aRemovedDirectoryComesBackAsItWas() throws IOException {
+        Path place = Files.createDirectories(directory.resolve("a/b"));
+        int stickyForAll = 01777;
+        Files.setAttribute(place, "unix:mode", stickyForAll);
+        Object mode = Files.getAttribute(place, "unix:mode");
+        DeviceOptions options = REMOTE.withSharedMemoryDirectory(place);
+        try (var client = new Pair.Side(options, 4096, usual -> usual); var server = new Pair.Side(options, 4096, usual -> usual);
+                Listener listener = server.device.listen(request -> request.accept(server.queuePair, new byte[0]))) {
+            assertThat(((SoftDevice) client.device).ringDirectory()).isNotNull();
+            assertThat(((SoftDevice) server.device).ringDirectory()).isNotNull();
+            Files.delete(place);
+            Files.delete(place.getParent());
+            client.queuePair.connect(listener.address(), new byte[0], PATIENCE);
+            assertThat(((SoftQueuePair) client.queuePair).queues().wire()).isInstanceOf(RingWire.class);
+            assertThat(Files.getAttribute(place, "unix:mode")).isEqualTo(mode);
+        }
     }
 
     @Test

@@ -30,7 +30,7 @@ public final class SessionViews {
     private final Map<Long, ViewKeeper> keepers = new ConcurrentHashMap<>();
     private final AtomicBoolean isTicking = new AtomicBoolean();
     private volatile @Nullable String hopeless;
-    private volatile @Nullable Path socket;
+    private volatile boolean hasSeenSocket;
 
     /// What has come of a request.
     ///
@@ -131,20 +131,23 @@ public final class SessionViews {
         return Outcome.without(obstacle);
     }
 
+    /// Each request begins with a greeting, at which the node makes sure of its socket, and empties a backlog that strangers have filled.
+    /// After a removal another user may have taken the socket's name, and must not get a ticket.
     private Outcome askForFiles(long heap, MappedFiles files) throws IOException {
-        Path path = socket;
-        if (path == null) {
-            Viewed greeting = source.ask(new View(heap, false, source.newTicket()));
-            if (!greeting.socket().matches(ViewFiles.SOCKET_PREFIX + "[0-9a-f-]+")) {
-                return giveUp(greeting.obstacle());
-            }
-            path = source.device().sharedMemoryDirectory().resolve(greeting.socket());
-            if (!Files.exists(path)) {
-                return giveUp("the node is on another host, or has another directory for shared memory than " + path.getParent());
-            }
-            socket = path;
+        Viewed greeting = source.ask(new View(heap, false, source.newTicket()));
+        if (!greeting.socket().matches(ViewFiles.SOCKET_PREFIX + "[0-9a-f-]+")) {
+            return giveUp(greeting.obstacle());
         }
-        try (DescriptorSocket connection = connect(heap, path)) {
+        if (!greeting.obstacle().equals(ViewFiles.NO_CONNECTION)) {
+            return Outcome.without(greeting.obstacle());
+        }
+        Path path = source.device().sharedMemoryDirectory().resolve(greeting.socket());
+        if (!Files.exists(path)) {
+            return hasSeenSocket ? Outcome.without("the node's socket " + path + " has been removed")
+                    : giveUp("the node is on another host, or has another directory for shared memory than " + path.getParent());
+        }
+        hasSeenSocket = true;
+        try (DescriptorSocket connection = DescriptorSocket.connect(path)) {
             UUID ticket = source.newTicket();
             ViewFiles.sendTicket(connection, ticket);
             long askedNanos = source.systemClock().getAsLong();
@@ -152,16 +155,6 @@ public final class SessionViews {
             HeapView.Parts parts = files.take(connection, response, askedNanos);
             return new Outcome(parts == null ? null : new HeapView(parts, source::isOpen),
                     response.obstacle().isEmpty() ? null : response.obstacle(), response.isGrowing());
-        }
-    }
-
-    private DescriptorSocket connect(long heap, Path path) throws IOException {
-        try {
-            return DescriptorSocket.connect(path);
-        } catch (IOException _) {
-            // Strangers may have filled the socket's backlog, which the node empties at a request.
-            Viewed _ = source.ask(new View(heap, false, source.newTicket()));
-            return DescriptorSocket.connect(path);
         }
     }
 }

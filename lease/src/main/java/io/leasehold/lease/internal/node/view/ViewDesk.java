@@ -22,6 +22,8 @@ import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.internal.pages.DescriptorSocket;
+import io.leasehold.rdma.internal.pages.SealTrial;
+import io.leasehold.rdma.internal.pages.SharedDirectory;
 import io.leasehold.rdma.internal.pages.SystemPages;
 import io.leasehold.rdma.internal.shared.ProcessLimits;
 import io.leasehold.rdma.internal.stream.SoftwareDevice;
@@ -67,11 +69,14 @@ public final class ViewDesk {
     private final Permissions permissions;
     private final TimerQueue<Runnable> timerQueue;
     private final long secret;
-    /// Why the node gives no views to other processes, as far as its options tell.
-    private final @Nullable String refusal;
+    private final SharedDirectory directory;
     private final Supplier<PageMover> mover;
     private final Map<NodeHeap, ViewedHeap> viewed = new HashMap<>();
     private final Timer<Runnable> tick = new Timer<>(this::tick);
+    /// Why the node will never give views to other processes.
+    private @Nullable String refusal;
+    /// Why the node does not know that seals hold here. It hands out no file until this is `null`.
+    private @Nullable String sealDoubt = "the node has not tried its seals";
     private @Nullable ViewSocket socket;
     /// A review removes them when their nodes' deadlines have passed.
     private List<Path> deadSockets = List.of();
@@ -93,6 +98,7 @@ public final class ViewDesk {
         fabric = host.fabric;
         timerQueue = host.timerQueue;
         secret = host.secret;
+        directory = SharedDirectory.remember(options.device().sharedMemoryDirectory());
         this.engines = engines;
         permissions = new Permissions(options.policy());
         refusal = !host.mapsReads ? "the node has mapped reads turned off"
@@ -141,14 +147,36 @@ public final class ViewDesk {
             engines.offerView(session, admit(session, heap).localView(fabric.memory()));
             return without("", "");
         }
+        if (sealDoubt != null) {
+            trySeals();
+        }
+        if (refusal != null) {
+            return without("", refusal);
+        }
         try {
             ViewSocket listening = listen();
             try (DescriptorSocket connection = listening.take(request.ticket())) {
-                return connection == null ? without(listening.name(), "the node has not got the client's connection")
+                return connection == null ? without(listening.name(), ViewFiles.NO_CONNECTION)
+                        : sealDoubt != null ? without(listening.name(), sealDoubt)
                         : send(session, heap, connection, listening.name());
             }
         } catch (IOException e) {
             return without(socket == null ? "" : socket.name(), "the node cannot hand out files: " + e.getMessage());
+        }
+    }
+
+    private void trySeals() {
+        try {
+            List<String> breaches = SealTrial.breaches();
+            if (breaches.isEmpty()) {
+                sealDoubt = null;
+                return;
+            }
+            refusal = "the node's system does not enforce the seals of files, so a reader could change a map by "
+                    + String.join(", ", breaches);
+            LOG.log(Level.WARNING, "{0}; other processes get no mapped reads, and --mapped-reads off ends this warning", refusal);
+        } catch (IOException e) {
+            sealDoubt = "the node cannot try the seals of files, which need Linux 5.1 and /proc: " + e.getMessage();
         }
     }
 
@@ -157,9 +185,9 @@ public final class ViewDesk {
             if (!SystemPages.hasUsualPages()) {
                 throw new IOException("its pages do not have " + SystemPages.PAGE_BYTES + " bytes");
             }
-            Path directory = options.device().sharedMemoryDirectory();
-            socket = new ViewSocket(directory, fabric.listener().address().port(), secret);
-            deadSockets = ViewSocket.deadIn(directory);
+            Path parent = options.device().sharedMemoryDirectory();
+            socket = new ViewSocket(ViewSocket.pathIn(parent, fabric.listener().address().port(), secret), directory);
+            deadSockets = ViewSocket.deadIn(parent);
             listenedNanos = systemClock.getAsLong();
         }
         return socket;
@@ -234,11 +262,22 @@ public final class ViewDesk {
             review();
         }
         if (socket != null) {
-            long deadlineNanos = systemClock.getAsLong() + VALIDITY.toNanos();
-            viewed.values().forEach(heap -> heap.setDeadline(deadlineNanos));
+            renew(socket);
             mover.get().poll();
         }
         tickLater();
+    }
+
+    /// Only the socket tells a successor of this node to wait for the deadline, so the views lapse without it.
+    private void renew(ViewSocket listening) {
+        try {
+            listening.restore();
+        } catch (IOException _) {
+            // The socket has logged that, and readers learn of it when they ask.
+            return;
+        }
+        long deadlineNanos = systemClock.getAsLong() + VALIDITY.toNanos();
+        viewed.values().forEach(heap -> heap.setDeadline(deadlineNanos));
     }
 
     /// Ends the views of the heaps that a reader may no longer read, or that nobody has asked for lately.

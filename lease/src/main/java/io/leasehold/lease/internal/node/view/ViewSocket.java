@@ -4,6 +4,7 @@ import com.google.common.collect.ImmutableList;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.protocol.ViewFiles;
 import io.leasehold.rdma.internal.pages.DescriptorSocket;
+import io.leasehold.rdma.internal.pages.SharedDirectory;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.StandardProtocolFamily;
@@ -20,6 +21,7 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +34,14 @@ public final class ViewSocket {
     private static final int ACCEPTS_MAX = 512;
 
     private final Path path;
-    private final DescriptorSocket listener;
+    private final SharedDirectory directory;
     private final Deque<Caller> waiting = new ArrayDeque<>();
+    /// `null` after a removal, until the node has its name back.
+    private @Nullable Binding binding;
+
+    /// @param fileKey is that of no other file while the listener is open
+    private record Binding(DescriptorSocket listener, Object fileKey) {
+    }
 
     private static final class Caller {
         final DescriptorSocket socket;
@@ -50,10 +58,60 @@ public final class ViewSocket {
         }
     }
 
+    /// @param directory the parent of `path`
+    ViewSocket(Path path, SharedDirectory directory) throws IOException {
+        this.path = path;
+        this.directory = directory;
+        binding = bind();
+    }
+
     /// @param secret keeps others from taking the name first
-    ViewSocket(Path directory, int port, long secret) throws IOException {
-        path = directory.resolve(ViewFiles.SOCKET_PREFIX + port + "-" + HexFormat.of().toHexDigits(secret));
-        listener = DescriptorSocket.listen(path);
+    static Path pathIn(Path directory, int port, long secret) {
+        return directory.resolve(ViewFiles.SOCKET_PREFIX + port + "-" + HexFormat.of().toHexDigits(secret));
+    }
+
+    private Binding bind() throws IOException {
+        directory.restore();
+        if (fileKey() != null) {
+            throw new IOException("another file has taken the name of its socket; remove " + path);
+        }
+        DescriptorSocket listener = DescriptorSocket.listen(path);
+        Object fileKey = fileKey();
+        if (fileKey == null) {
+            listener.close();
+            throw new IOException("its socket " + path + " has been removed");
+        }
+        return new Binding(listener, fileKey);
+    }
+
+    private @Nullable Object fileKey() {
+        try {
+            return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS).fileKey();
+        } catch (IOException _) {
+            return null;
+        }
+    }
+
+    private boolean hasItsName() {
+        return binding != null && binding.fileKey.equals(fileKey());
+    }
+
+    /// Listens again under the same name if the socket has been removed. Clients of 0.5.0 ask for the name only once.
+    void restore() throws IOException {
+        if (hasItsName()) {
+            return;
+        }
+        boolean isNews = binding != null;
+        stopListening();
+        try {
+            binding = bind();
+        } catch (IOException e) {
+            if (isNews) {
+                LOG.log(System.Logger.Level.WARNING, "the node has lost its socket, so reads are not mapped for now: {0}", e.toString());
+            }
+            throw e;
+        }
+        LOG.log(System.Logger.Level.INFO, "the socket {0} was removed, as systemd does at a logout, and the node has made it again", path);
     }
 
     /// Returns when no reader can use the mappings of a killed node that has had this port. Such a node has left its socket behind, and
@@ -108,7 +166,11 @@ public final class ViewSocket {
     }
 
     /// Returns the connection that has sent `ticket`, which the caller has to close.
-    @Nullable DescriptorSocket take(UUID ticket) {
+    ///
+    /// @throws IOException if the socket cannot be [restored][#restore]
+    @Nullable DescriptorSocket take(UUID ticket) throws IOException {
+        restore();
+        DescriptorSocket listener = Objects.requireNonNull(binding).listener;
         for (Iterator<Caller> callers = waiting.iterator(); callers.hasNext();) {
             Caller caller = callers.next();
             if (caller.has(ticket)) {
@@ -138,10 +200,19 @@ public final class ViewSocket {
         waiting.forEach(caller -> caller.isOld = true);
     }
 
-    void close() {
+    private void stopListening() {
         waiting.forEach(caller -> caller.socket.close());
         waiting.clear();
-        delete(path);
-        listener.close();
+        if (binding != null) {
+            binding.listener.close();
+            binding = null;
+        }
+    }
+
+    void close() {
+        if (hasItsName()) {
+            delete(path);
+        }
+        stopListening();
     }
 }
