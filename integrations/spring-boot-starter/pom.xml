@@ -85,6 +85,13 @@
       <version>3.8.7</version>
       <optional>true</optional>
     </dependency>
+    <!-- Its filter, which tells when a request ends. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-web</artifactId>
+      <version>7.1.0</version>
+      <optional>true</optional>
+    </dependency>
     <!-- Hands the client to leasehold-hibernate, for an application that adds that. It also brings Spring's transactions. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>

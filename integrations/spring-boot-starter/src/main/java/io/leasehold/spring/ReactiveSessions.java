@@ -23,13 +23,18 @@ final class ReactiveSessions implements ReactiveSessionRepository<SharedSession>
         return Mono.fromFuture(() -> CompletableFuture.supplyAsync(operation, background), true).flatMap(Mono::justOrEmpty);
     }
 
+    private Mono<SharedSession> taking(Supplier<Optional<SharedSession>> operation) {
+        return Mono.deferContextual(context -> later(context.hasKey(ServedRequest.class)
+                ? () -> context.get(ServedRequest.class).take(operation) : operation));
+    }
+
     private Mono<Void> run(Runnable operation) {
         return Mono.fromFuture(() -> CompletableFuture.runAsync(operation, background), true);
     }
 
     @Override
     public Mono<SharedSession> createSession() {
-        return later(() -> Optional.of(sessions.createSession()));
+        return taking(() -> Optional.of(sessions.createSession()));
     }
 
     @Override
@@ -39,7 +44,7 @@ final class ReactiveSessions implements ReactiveSessionRepository<SharedSession>
 
     @Override
     public Mono<SharedSession> findById(String id) {
-        return later(() -> Optional.ofNullable(sessions.findById(id)));
+        return taking(() -> Optional.ofNullable(sessions.findById(id)));
     }
 
     @Override

@@ -138,7 +138,7 @@ final class SessionEvents implements AutoCloseable {
             return;
         }
         for (String kind : now.events()) {
-            SharedSession session = new SharedSession(event.key(), now.session(), false, parts);
+            SharedSession session = new SharedSession(event.key(), now.session(), false, parts, null);
             try {
                 publisher.publishEvent(switch (kind) {
                     case CREATED -> new SessionCreatedEvent(source, session);

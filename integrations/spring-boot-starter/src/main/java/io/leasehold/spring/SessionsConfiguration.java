@@ -32,6 +32,7 @@ import org.springframework.session.SessionRepository;
 import org.springframework.session.UuidSessionIdGenerator;
 import org.springframework.session.config.annotation.web.http.SpringHttpSessionConfiguration;
 import org.springframework.session.config.annotation.web.server.SpringWebSessionConfiguration;
+import org.springframework.session.web.http.SessionRepositoryFilter;
 import org.springframework.util.ClassUtils;
 
 /// Keeps the sessions of a servlet or WebFlux application that has Spring Boot's support for Spring Session.
@@ -78,6 +79,12 @@ final class SessionsConfiguration {
         }
 
         @Bean
+        ServletRequests leaseholdSessionFilter(ApplicationContext context) {
+            return new ServletRequests(1 + context.getEnvironment()
+                    .getProperty("spring.session.servlet.filter-order", Integer.class, SessionRepositoryFilter.DEFAULT_ORDER));
+        }
+
+        @Bean
         SessionEventsStart leaseholdSessionEvents(SharedSessions sessions, SessionSettings settings, AbstractApplicationContext context) {
             return new SessionEventsStart(sessions, settings, context, context.getBeanNamesForType(HttpSessionListener.class).length > 0);
         }
@@ -99,6 +106,11 @@ final class SessionsConfiguration {
         @Bean
         ReactiveSessions reactiveSessionRepository(SharedSessions sessions) {
             return new ReactiveSessions(sessions, Background::start);
+        }
+
+        @Bean
+        ReactiveRequests leaseholdSessionFilter() {
+            return new ReactiveRequests();
         }
 
         @Bean

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -23,12 +24,18 @@ final class SharedSession implements Session {
     /// Under this prefix Spring keeps the callbacks that run a bean's `@PreDestroy`. Forged bytes could make such a callback invoke any
     /// method, so these attributes are not stored.
     private static final String CALLBACK_PREFIX = "org.springframework.web.context.request.ServletRequestAttributes.DESTRUCTION_CALLBACK.";
+    private static final int RENEWALS_PER_TIMEOUT = 4;
 
     /// Whether a save has failed to add the session to its principal's index. The request saves again when it ends, and that save must fail
     /// unless it adds the session.
     volatile boolean isUnlisted;
 
     private final SharedSessions.Parts parts;
+    private final @Nullable SessionRenewals renewals;
+    /// The thread that has loaded it may wait for the nodes. Another may be an event loop.
+    private final long loaderId = Thread.currentThread().threadId();
+    /// A request that states an earlier time than this sets the time back, which is no access.
+    private final Instant loadedIdleSince;
     /// Those that have been decoded or set. An empty one is absent.
     private final Map<String, Optional<Object>> attributes = new HashMap<>();
     private final Set<String> changed = new HashSet<>();
@@ -41,22 +48,35 @@ final class SharedSession implements Session {
     private Instant idleSince;
     private boolean isTouched;
     private @Nullable Duration interval;
+    /// Since when the node counts the timeout, or the epoch if this process's clock cannot tell.
+    private Instant renewed;
+    private boolean hasUnstoredAccess;
+    /// While a request has it, each moment is an access.
+    private @Nullable ServedRequest request;
+    private @Nullable Future<?> renewal;
 
     /// The stored form, whose codec has its components in its name.
     ///
     /// @param intervalMillis not positive if the session never expires
     /// @param principal empty if there is none
     record Stored(long createdMillis, long accessedMillis, long intervalMillis, String principal, Map<String, byte[]> attributes) {
+        Stored accessedAt(long millis) {
+            return new Stored(createdMillis, millis, intervalMillis, principal, attributes);
+        }
     }
 
     /// @param isNew whether the store has yet to get it
-    SharedSession(String id, Stored stored, boolean isNew, SharedSessions.Parts parts) {
+    /// @param renewals `null` for a listener's copy
+    SharedSession(String id, Stored stored, boolean isNew, SharedSessions.Parts parts, @Nullable SessionRenewals renewals) {
+        this.renewals = renewals;
         this.id = id;
         this.stored = stored;
         this.parts = parts;
         storedId = isNew ? null : id;
         accessed = Instant.ofEpochMilli(stored.accessedMillis);
         idleSince = believed(stored, parts.clock().instant());
+        loadedIdleSince = idleSince;
+        renewed = idleSince.equals(accessed) ? accessed : Instant.EPOCH;
     }
 
     private static Instant believed(Stored live, Instant now) {
@@ -84,6 +104,7 @@ final class SharedSession implements Session {
         }
         String principal = Collections.disjoint(changed, SharedSessions.PRINCIPAL_ATTRIBUTES) ? null
                 : Objects.requireNonNullElse(new PrincipalNameIndexResolver<>().resolveIndexValueFor(this), "");
+        accessIfInUse();
         Stored own = stored;
         long accessedMillis = accessed.toEpochMilli();
         boolean touches = isTouched;
@@ -114,7 +135,7 @@ final class SharedSession implements Session {
     }
 
     private long idleMillis() {
-        return Math.max(0, parts.clock().millis() - idleSince.toEpochMilli());
+        return request != null ? 0 : Math.max(0, parts.clock().millis() - idleSince.toEpochMilli());
     }
 
     /// Whether a save does more than to prolong the session.
@@ -131,7 +152,84 @@ final class SharedSession implements Session {
         stored = saved;
         interval = null;
         isTouched = false;
+        renewed = idleSince;
+        hasUnstoredAccess = false;
         changed.clear();
+    }
+
+    synchronized @Nullable ServedRequest request() {
+        return request;
+    }
+
+    synchronized void enter(ServedRequest user) {
+        request = user;
+    }
+
+    /// The end of a request is its last access, which only a save stores.
+    synchronized void leave() {
+        accessIfInUse();
+        request = null;
+        hasUnstoredAccess = false;
+        replaceRenewal(null);
+    }
+
+    private void accessIfInUse() {
+        if (request != null) {
+            accessed = parts.clock().instant();
+            idleSince = accessed;
+            isTouched = true;
+        }
+    }
+
+    private boolean needsRenewal() {
+        return storedId != null && stored.intervalMillis > 0
+                && (request != null || (hasUnstoredAccess && idleMillis() < stored.intervalMillis));
+    }
+
+    /// Returns `null` if it needs none.
+    synchronized @Nullable Duration untilRenewal() {
+        long periodMillis = Math.max(1, stored.intervalMillis / RENEWALS_PER_TIMEOUT);
+        long agoMillis = parts.clock().millis() - renewed.toEpochMilli();
+        return needsRenewal() ? Duration.ofMillis(Math.clamp(periodMillis - agoMillis, 0, periodMillis)) : null;
+    }
+
+    synchronized void replaceRenewal(@Nullable Future<?> next) {
+        if (renewal != null) {
+            renewal.cancel(false);
+        }
+        renewal = next;
+    }
+
+    /// The access that a renewal must store, if any.
+    synchronized @Nullable Instant accessToStore() {
+        accessIfInUse();
+        return needsRenewal() ? accessed : null;
+    }
+
+    /// @param storedMillis the stored time, which may be the later one of another request
+    synchronized void noteRenewed(Instant access, long storedMillis) {
+        renewed = access;
+        hasUnstoredAccess &= accessed.isAfter(access);
+        if (storedMillis == access.toEpochMilli()) {
+            stored = stored.accessedAt(storedMillis);
+        }
+    }
+
+    /// Returns false if it has found the session gone.
+    boolean access(Instant time) {
+        boolean isAccess = !time.isBefore(loadedIdleSince);
+        synchronized (this) {
+            accessed = time;
+            idleSince = time;
+            isTouched = true;
+            hasUnstoredAccess = isAccess;
+            request = isAccess ? request : null;
+        }
+        ServedRequest taking = ServedRequest.taking();
+        if (isAccess && taking != null) {
+            taking.hold(this);
+        }
+        return renewals == null || renewals.noteAccess(this, Thread.currentThread().threadId() == loaderId);
     }
 
     synchronized String principal() {
@@ -190,10 +288,8 @@ final class SharedSession implements Session {
     }
 
     @Override
-    public synchronized void setLastAccessedTime(Instant time) {
-        accessed = time;
-        idleSince = time;
-        isTouched = true;
+    public void setLastAccessedTime(Instant time) {
+        access(time);
     }
 
     @Override

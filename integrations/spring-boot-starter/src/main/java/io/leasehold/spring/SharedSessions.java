@@ -10,6 +10,7 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.RemoteHashMap;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.springframework.session.SessionIdGenerator;
 /// Keeps HTTP sessions in a map, each with what is left of its timeout as its time to live. Thread-safe.
 ///
 /// A save merges the request's changes into the stored session by compare-and-set. It brings back no session that has been deleted.
+/// [SessionRenewals] keep a session from expiring before that save.
 final class SharedSessions implements FindByIndexNameSessionRepository<SharedSession>, AutoCloseable {
     /// Those from which Spring Session takes the principal.
     static final Set<String> PRINCIPAL_ATTRIBUTES = Set.of(PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
@@ -36,6 +38,7 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
     private static final long LISTING_MILLIS = 60_000;
 
     final SessionEvents events;
+    final SessionRenewals renewals;
 
     private final Supplier<RemoteHashMap<String, Stored>> sessions;
     private final PrincipalIndex index;
@@ -60,6 +63,7 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
                 opening(settings.configure(client.map(settings.name() + "/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)))),
                 ids -> Maps.transformValues(sessions.get().getAll(ids), Stored::principal));
         events = new SessionEvents(client, settings, sessions, parts);
+        renewals = new SessionRenewals(this::renew, parts.warnings);
     }
 
     private static <V> Supplier<RemoteHashMap<String, V>> opening(MapBuilder<String, V> builder) {
@@ -84,7 +88,10 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
     @Override
     public SharedSession createSession() {
         long now = parts.clock.millis();
-        return new SharedSession(parts.ids.generate(), new Stored(now, now, parts.interval.toMillis(), "", Map.of()), true, parts);
+        Stored empty = new Stored(now, now, parts.interval.toMillis(), "", Map.of());
+        SharedSession session = new SharedSession(parts.ids.generate(), empty, true, parts, renewals);
+        Optional.ofNullable(ServedRequest.taking()).ifPresent(request -> request.hold(session));
+        return session;
     }
 
     @Override
@@ -103,6 +110,7 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
             return;
         }
         session.noteSaved(id, saved.after);
+        renewals.noteSaved(session);
         Duration life = Objects.requireNonNullElse(saved.life, parts.interval);
         if (storedId == null) {
             events.noteCreated(id, saved.after, life);
@@ -115,6 +123,33 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
             events.noteExpired(id, saved.after);
             return;
         }
+        list(session, id, saved);
+    }
+
+    /// Stores only the access, since the request may be in the middle of its changes. Returns false if the session is gone.
+    private boolean renew(SharedSession session) {
+        String id = Objects.requireNonNull(session.storedId());
+        return Retries.despiteDoubts(() -> Retries.untilWon("the session", () -> tryRenew(session, id)));
+    }
+
+    private @Nullable Boolean tryRenew(SharedSession session, String id) {
+        Stored current = sessions.get().get(id);
+        Instant access = session.accessToStore();
+        if (current == null || access == null) {
+            return current != null;
+        }
+        Stored next = current.accessedAt(Math.max(current.accessedMillis(), access.toEpochMilli()));
+        long idleMillis = Math.max(0, parts.clock.millis() - next.accessedMillis());
+        Duration life = next.intervalMillis() <= 0 ? Duration.ZERO : lifeOf(Math.max(1, next.intervalMillis() - idleMillis));
+        if (!sessions.get().replace(id, current, next, life)) {
+            return null;
+        }
+        list(session, id, new Saved(current, next, life));
+        session.noteRenewed(access, next.accessedMillis());
+        return true;
+    }
+
+    private void list(SharedSession session, String id, Saved saved) {
         if (!saved.after.principal().isEmpty() && (session.isUnlisted || needsListing(saved))) {
             session.isUnlisted = true;
             index.renew(saved.after.principal(), id, saved.after.intervalMillis());
@@ -173,7 +208,12 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
     @Override
     public @Nullable SharedSession findById(String id) {
         Stored stored = isId(id) ? sessions.get().get(id) : null;
-        return stored == null ? null : new SharedSession(id, stored, false, parts);
+        if (stored == null) {
+            return null;
+        }
+        SharedSession session = new SharedSession(id, stored, false, parts, renewals);
+        // A request must not get a session that expires before its access has reached the node.
+        return ServedRequest.taking() == null || session.access(parts.clock.instant()) ? session : null;
     }
 
     private static boolean isId(String id) {
@@ -192,7 +232,7 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
         Map<String, SharedSession> found = new HashMap<>();
         if (indexName.equals(PRINCIPAL_NAME_INDEX_NAME)) {
             sessions.get().getAll(index.idsOf(principal))
-                    .forEach((id, stored) -> found.put(id, new SharedSession(id, stored, false, parts)));
+                    .forEach((id, stored) -> found.put(id, new SharedSession(id, stored, false, parts, renewals)));
         }
         found.values().removeIf(session -> !session.principal().equals(principal));
         return found;
@@ -200,6 +240,7 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
 
     @Override
     public void close() {
+        renewals.close();
         events.close();
     }
 }
