@@ -5,6 +5,7 @@ import io.leasehold.spring.OpenMisses.Miss;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -19,17 +20,28 @@ import org.springframework.cache.interceptor.CacheableOperation;
 /// A cache as one call of a `@Cacheable` method sees it.
 ///
 /// Spring reads, runs the method and then calls `put`, which would store a result that is older than an eviction in between. So a miss
-/// reserves the key, and any change of that key ends the reservation.
+/// reserves the key, and any change of that key ends the reservation. An application's decorator may change keys and values, so the
+/// cache behind it hands its reads and puts back to this call.
 final class CacheableCall implements Cache {
     /// The cache wrappers of the innermost call that the interceptor of [#ending] is running.
     private static final ScopedValue<List<CacheableCall>> OPEN = ScopedValue.newInstance();
+    private static final ScopedValue<CacheableCall> READING = ScopedValue.newInstance();
+    private static final ScopedValue<CacheableCall> FILLING = ScopedValue.newInstance();
 
+    /// The cache or its decorator.
+    private final Cache outer;
     private final SpringCache cache;
     /// The result of a future comes on another thread.
-    private final AtomicReference<@Nullable Miss> miss = new AtomicReference<>();
+    private final AtomicReference<@Nullable Missed> missed = new AtomicReference<>();
     private volatile boolean isAsynchronous;
 
-    private CacheableCall(SpringCache cache) {
+    /// @param key `null` if it is doubtful
+    /// @param miss `null` if the call must store nothing
+    private record Missed(@Nullable String key, @Nullable Miss miss) {
+    }
+
+    private CacheableCall(Cache outer, SpringCache cache) {
+        this.outer = outer;
         this.cache = cache;
         if (OPEN.isBound()) {
             OPEN.get().add(this);
@@ -42,8 +54,18 @@ final class CacheableCall implements Cache {
             return caches;
         }
         List<Cache> wrapped = new ArrayList<>(caches);
-        wrapped.replaceAll(cache -> cache instanceof SpringCache own ? new CacheableCall(own) : cache);
+        wrapped.replaceAll(CacheableCall::guarded);
         return wrapped;
+    }
+
+    private static Cache guarded(Cache outer) {
+        try {
+            return !(outer instanceof CacheableCall) && outer.getNativeCache() instanceof SpringCache own ? new CacheableCall(outer, own)
+                    : outer;
+        } catch (RuntimeException _) {
+            // Spring itself never asks, so an application's cache need not answer.
+            return outer;
+        }
     }
 
     /// Returns an interceptor that ends the reservations of a call that has thrown, or whose result Spring does not store. Spring tells a
@@ -72,68 +94,102 @@ final class CacheableCall implements Cache {
     }
 
     private void end() {
-        Miss open = miss.getAndSet(null);
-        if (open != null) {
-            open.close();
+        Missed open = missed.getAndSet(null);
+        if (open != null && open.miss != null) {
+            open.miss.close();
+        }
+    }
+
+    /// Returns the call for which a decorator is reading `target` on this thread, if any.
+    static @Nullable CacheableCall reading(SpringCache target) {
+        return READING.isBound() && READING.get().cache == target ? READING.get() : null;
+    }
+
+    @Nullable ValueWrapper lookUp(Object key) {
+        EntryKey stored = cache.keyOf(key);
+        ValueWrapper found = cache.lookUp(stored);
+        if (found == null) {
+            // A decorator may read several keys.
+            end();
+            missed.set(new Missed(textOf(stored), stored == null ? null : cache.reserve(stored)));
+        }
+        return found;
+    }
+
+    private static @Nullable String textOf(@Nullable EntryKey key) {
+        return key == null ? null : key.text();
+    }
+
+    /// Takes a put over if it is a decorator's, of a method's result under the key that has missed.
+    static boolean tryFill(SpringCache target, @Nullable EntryKey key, @Nullable Object value) {
+        Missed open = FILLING.isBound() && FILLING.get().cache == target ? FILLING.get().missed.get() : null;
+        if (open == null || !Objects.equals(open.key, textOf(key))) {
+            return false;
+        }
+        FILLING.get().fill(value);
+        return true;
+    }
+
+    private void fill(@Nullable Object value) {
+        Missed open = missed.getAndSet(null);
+        if (open != null && open.miss != null) {
+            cache.fill(open.miss, value);
         }
     }
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        EntryKey stored = cache.keyOf(key);
-        ValueWrapper found = cache.lookUp(stored);
-        if (found == null && stored != null) {
-            miss.set(cache.reserve(stored));
-        }
-        return found;
+        return outer instanceof SpringCache ? lookUp(key)
+                : ScopedValue.where(READING, this).<@Nullable ValueWrapper, RuntimeException>call(() -> outer.get(key));
     }
 
     @Override
-    public CompletableFuture<?> retrieve(Object key) {
+    public @Nullable CompletableFuture<?> retrieve(Object key) {
         isAsynchronous = true;
-        return cache.retrievals.lookUp(() -> get(key));
+        return ScopedValue.where(READING, this).<@Nullable CompletableFuture<?>, RuntimeException>call(() -> outer.retrieve(key));
     }
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        Miss open = miss.getAndSet(null);
-        if (open != null) {
-            cache.fill(open, value);
+        if (outer instanceof SpringCache) {
+            fill(value);
+        } else {
+            ScopedValue.where(FILLING, this).run(() -> outer.put(key, value));
         }
     }
 
     @Override
     public String getName() {
-        return cache.getName();
+        return outer.getName();
     }
 
     @Override
     public Object getNativeCache() {
-        return cache.getNativeCache();
+        return outer.getNativeCache();
     }
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-        return cache.get(key, type);
+        return outer.get(key, type);
     }
 
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        return cache.get(key, loader);
+        return outer.get(key, loader);
     }
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        return cache.retrieve(key, loader);
+        return outer.retrieve(key, loader);
     }
 
     @Override
     public void evict(Object key) {
-        cache.evict(key);
+        outer.evict(key);
     }
 
     @Override
     public void clear() {
-        cache.clear();
+        outer.clear();
     }
 }

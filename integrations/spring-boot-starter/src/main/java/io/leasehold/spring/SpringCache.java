@@ -117,7 +117,11 @@ final class SpringCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        return lookUp(keyOf(key));
+        return lookUpFor(CacheableCall.reading(this), key);
+    }
+
+    private @Nullable ValueWrapper lookUpFor(@Nullable CacheableCall call, Object key) {
+        return call == null ? lookUp(keyOf(key)) : call.lookUp(key);
     }
 
     @Override
@@ -175,7 +179,8 @@ final class SpringCache implements Cache {
 
     @Override
     public CompletableFuture<?> retrieve(Object key) {
-        return retrievals.lookUp(() -> get(key));
+        CacheableCall call = CacheableCall.reading(this);
+        return retrievals.lookUp(() -> lookUpFor(call, key));
     }
 
     @Override
@@ -188,7 +193,9 @@ final class SpringCache implements Cache {
     @Override
     public void put(Object key, @Nullable Object value) {
         EntryKey stored = keyOf(key);
-        afterCommit(stored, stored == null ? store::clear : () -> putNow(stored, value));
+        if (!CacheableCall.tryFill(this, stored, value)) {
+            afterCommit(stored, stored == null ? store::clear : () -> putNow(stored, value));
+        }
     }
 
     /// A transaction of unknown outcome leaves neither the old value nor the new one.
