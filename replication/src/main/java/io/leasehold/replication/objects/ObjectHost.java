@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +75,11 @@ public final class ObjectHost implements AutoCloseable {
 
     ObjectWorkers workers() {
         return workers;
+    }
+
+    /// Runs short code of a type, and gives up on it if it stalls.
+    public <T> T supervise(Callable<T> code) throws ExecutionException {
+        return workers.supervise(code, () -> 0);
     }
 
     public boolean isOfLibrary(Spec spec) {

@@ -10,6 +10,7 @@ import io.leasehold.replication.state.MapReplicaState;
 import io.leasehold.replication.state.ObjectReplicaState;
 import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
+import io.leasehold.replication.state.UnattachedStructure;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
@@ -34,6 +35,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -83,8 +85,11 @@ public final class Proposer {
         /// The last has the answer.
         final List<Entry.Item> items;
         final int bytes;
+        /// Whether `Full` stands even for what would leave an unattached structure as it is.
+        final boolean isProbe;
 
-        Pending(List<Entry.Item> items, int bytes) {
+        Pending(List<Entry.Item> items, int bytes, boolean isProbe) {
+            this.isProbe = isProbe;
             this.items = items;
             this.bytes = bytes;
         }
@@ -133,7 +138,7 @@ public final class Proposer {
     /// @param spec what its slot holds, if that may not have been attached yet
     /// @param bytes about how long it is
     public CompletableFuture<Response> propose(Command command, @Nullable Spec spec, int bytes) {
-        return enqueue(command.slot(), spec, new Entry.Run(command), bytes);
+        return enqueue(command.slot(), spec, new Entry.Run(command), bytes, false);
     }
 
     /// Responds to a request that relies on an entry which this replica lacks. The replica may just lag, so it commits an entry first.
@@ -147,7 +152,7 @@ public final class Proposer {
 
     /// Logs and applies a change of the catalogue's locks.
     public CompletableFuture<Response> propose(LockChange change) {
-        return enqueue(0, null, new Entry.OnLocks(change), 0);
+        return enqueue(0, null, new Entry.OnLocks(change), 0, false);
     }
 
     /// Makes all later tokens of the catalogue's locks greater than `floor`.
@@ -192,7 +197,7 @@ public final class Proposer {
         if (known != null && known.isMostlyLeft(node.clock().getAsLong()) && replica.find(slot) != null) {
             return CompletableFuture.completedFuture(authority(slot, known));
         }
-        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(node.timeouts().authorityMillis()), 0);
+        CompletableFuture<Response> renewed = enqueue(slot, spec, new Entry.Authorise(node.timeouts().authorityMillis()), 0, false);
         return renewed.thenCompose(response -> {
             if (!(response.answer() instanceof NodeAnswer.Value)) {
                 return renewed;
@@ -211,13 +216,15 @@ public final class Proposer {
 
     /// Runs a query on this node's copy of an object.
     public CompletableFuture<Response> query(Request.Query query, Spec spec) {
-        return read(query.slot(), spec, query.trustsClocks(), held -> ((ObjectReplicaState) held).query(query.operation()));
+        return read(query.slot(), spec, query.trustsClocks(), held -> ((ObjectReplicaState) held).query(query.operation()),
+                () -> new UnattachedStructure(spec, node.objects()).query(query.operation()));
     }
 
     /// Reads the settings of a structure. It does not attach one, since that takes memory.
     public CompletableFuture<Response> settings(int slot, Spec listed) {
         if (replica.find(slot) != null) {
-            return read(slot, listed, true, held -> CompletableFuture.completedFuture(ReplicaState.describe(held.spec())));
+            return read(slot, listed, true, held -> CompletableFuture.completedFuture(ReplicaState.describe(held.spec())),
+                    () -> CompletableFuture.completedFuture(ReplicaState.describe(listed)));
         }
         return propose(Command.repeatable(slot, new Operation.Count()), null, 0).thenApply(response -> switch (response.answer()) {
             case NodeAnswer.Value _, NodeAnswer.Full _ ->
@@ -238,13 +245,17 @@ public final class Proposer {
             return awaitHeld(asked.slot(), held -> ((MapReplicaState) held).lastEvent() != asked.sequence());
         }
         return read(asked.slot(), spec, asked.trustsClocks(), held -> CompletableFuture.completedFuture(
-                new NodeAnswer.Data(((MapReplicaState) held).events(asked.sequence(), asked.withValues()).encode())));
+                new NodeAnswer.Data(((MapReplicaState) held).events(asked.sequence(), asked.withValues()).encode())),
+                () -> CompletableFuture.completedFuture(
+                        new NodeAnswer.Data(MapReplicaState.noEvents(node.tables(), asked.sequence()).encode())));
     }
 
     /// A copy has all writes that were acknowledged before a read came if an authority has lasted since, or if an entry has been committed
     /// since. It holds only committed writes, so the authority need not outlast the read.
+    ///
+    /// @param unattached reads in place of a structure for which the group has had no room
     private CompletableFuture<Response> read(int slot, Spec spec, boolean trustsClocks,
-            Function<ReplicaState, CompletableFuture<NodeAnswer>> reading) {
+            Function<ReplicaState, CompletableFuture<NodeAnswer>> reading, Supplier<CompletableFuture<NodeAnswer>> unattached) {
         LeaderLease.Authority known = gate.authority();
         ReplicaState present = replica.find(slot);
         long nowNanos = node.clock().getAsLong();
@@ -255,11 +266,12 @@ public final class Proposer {
             return respondWith(reading.apply(present));
         }
         CompletableFuture<Response> proof = trustsClocks ? authorise(slot, spec)
-                : propose(Command.repeatable(slot, new Operation.Count()), spec, 0);
+                : enqueue(slot, spec, new Entry.Run(Command.repeatable(slot, new Operation.Count())), 0, true);
         CompletableFuture<Void> ended = new CompletableFuture<>();
         CompletableFuture<Response> result = cancelledBy(ended, proof).thenCompose(response -> switch (response.answer()) {
             case NodeAnswer.Authority authority when authority.remainingNanos() <= 0 ->
-                    cancelledBy(ended, read(slot, spec, false, reading));
+                    cancelledBy(ended, read(slot, spec, false, reading, unattached));
+            case NodeAnswer.Full _ -> cancelledBy(ended, respondWith(unattached.get()));
             case NodeAnswer.Authority _, NodeAnswer.Value _ -> {
                 ReplicaState held = replica.find(slot);
                 yield held == null ? CompletableFuture.completedFuture(redirect())
@@ -291,7 +303,9 @@ public final class Proposer {
     }
 
     private CompletableFuture<Response> awaitHeld(int slot, Predicate<ReplicaState> condition) {
-        return await(() -> Optional.ofNullable(replica.find(slot)).map(condition::test).orElse(true), WATCH_TIMEOUT)
+        // The end of a structure is news. That there is still no room to attach one is not.
+        boolean wasAttached = replica.find(slot) != null;
+        return await(() -> Optional.ofNullable(replica.find(slot)).map(condition::test).orElse(wasAttached), WATCH_TIMEOUT)
                 .thenApply(isReady -> new Response(0, new NodeAnswer.Value(isReady ? 1 : 0)));
     }
 
@@ -303,7 +317,7 @@ public final class Proposer {
     /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.
     void tick() {
         if (backlog.size() == 0 && (isDueWithin(0) || mustForget())) {
-            backlog.add(new Pending(List.of(), 0), 0);
+            backlog.add(new Pending(List.of(), 0, false), 0);
         }
     }
 
@@ -322,10 +336,10 @@ public final class Proposer {
         return dueMicros <= time.micros() + micros;
     }
 
-    private CompletableFuture<Response> enqueue(int slot, @Nullable Spec spec, Entry.Item item, int bytes) {
+    private CompletableFuture<Response> enqueue(int slot, @Nullable Spec spec, Entry.Item item, int bytes, boolean isProbe) {
         List<Entry.Item> items = spec == null || replica.find(slot) != null ? List.of(item)
                 : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
-        Pending pending = new Pending(items, bytes + ITEM_BYTES);
+        Pending pending = new Pending(items, bytes + ITEM_BYTES, isProbe);
         if (!backlog.add(pending, pending.bytes)) {
             pending.complete(redirect());
         }
@@ -428,11 +442,19 @@ public final class Proposer {
 
     private void respond(Pending pending, NodeAnswer answer) {
         if (!answer.equals(GroupStateMachine.DEFERRED)) {
-            pending.complete(new Response(replica.timeMicros(), answer));
+            pending.complete(new Response(replica.timeMicros(), answer instanceof NodeAnswer.Full ? reconsider(pending, answer) : answer));
         } else if (node.tables().payer().budget().isShortForCalls() || pending.isDone() || !backlog.add(pending, pending.bytes)) {
             // The client asks again, which it can only when it has taken the responses that fill the heap.
             pending.complete(redirect());
         }
+    }
+
+    /// The log refuses every command for a structure that it has had no room to attach, even a read or a removal.
+    private NodeAnswer reconsider(Pending pending, NodeAnswer refusal) {
+        return !pending.isProbe && pending.items.getFirst() instanceof Entry.Attach attach
+                && pending.items.getLast() instanceof Entry.Run(Command command)
+                && (replica.find(attach.slot()) == null || command.operation().isQuery())
+                ? new UnattachedStructure(attach.spec(), node.objects()).answer(command.operation(), replica.timeMicros()) : refusal;
     }
 
     /// Appends an entry, and waits until this node has applied it.

@@ -180,6 +180,14 @@ public final class MapReplicaState extends TableReplicaState {
         return log.read(new Position(LOG_ID, after), withValues);
     }
 
+    /// As [#events] for a map that has never been written.
+    public static EventPage noEvents(Tables tables, long after) {
+        EventLog empty = new EventLog(LOG_ID, tables.payer(), "");
+        EventPage page = empty.read(new Position(LOG_ID, after), false);
+        empty.close();
+        return page;
+    }
+
     /// The image of a map with events begins with the number of the last one.
     @Override
     Image capture() {

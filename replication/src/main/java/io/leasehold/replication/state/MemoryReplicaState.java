@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Row;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -45,7 +46,11 @@ final class MemoryReplicaState extends TableReplicaState {
     }
 
     private boolean holds(long offset, int lengthBytes) {
-        return offset >= 0 && lengthBytes >= 0 && lengthBytes <= Edit.VALUE_BYTES_MAX && offset <= spec().capacity() - lengthBytes;
+        return holds(spec(), offset, lengthBytes);
+    }
+
+    static boolean holds(Spec spec, long offset, int lengthBytes) {
+        return offset >= 0 && lengthBytes >= 0 && lengthBytes <= Edit.VALUE_BYTES_MAX && offset <= spec.capacity() - lengthBytes;
     }
 
     private static List<Part> parts(long offset, int lengthBytes) {

@@ -195,6 +195,8 @@ public final class ReplicaReader {
                         discard(from, e);
                         source.set(null);
                     }
+                } else if (client.run(place, new Operation.Count(), NodeAnswer.Value.class, deadline).value() == 0) {
+                    return List.of();
                 }
                 if (deadline.isOver()) {
                     throw deadline.unavailable("no copy could be read", null);
@@ -259,6 +261,11 @@ public final class ReplicaReader {
         do {
             askedNanos = clock.getAsLong();
             reply = client.ask(place.group(), new Request.Authorise(place.slot()), deadline);
+            if (reply.response().answer() instanceof NodeAnswer.Full) {
+                // The group has had no room for a copy of a structure that was never written, so only the log can tell.
+                replace(null);
+                return;
+            }
             authority = ClusterClient.expect(reply.response().answer(), NodeAnswer.Authority.class, deadline);
         } while (++asks < ATTEMPTS && clock.getAsLong() - askedNanos > authority.remainingNanos()
                 && deadline.elapsedNanos() < deadline.timeoutNanos() / 2);
