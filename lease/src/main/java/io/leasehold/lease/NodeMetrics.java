@@ -44,6 +44,9 @@ public final class NodeMetrics implements MeterBinder, AutoCloseable {
         memory(registry, "free", this::freeBytes);
         if (node.replicaSignals().isPresent()) {
             memory(registry, "reserved", report -> report.memory().freeBytes() - freeBytes(report));
+            gauge(registry, "memory.replicated", "bytes", "memory that replicas have allocated", _ -> replicatedBytes());
+            gauge(registry, "memory.unreplicated", "bytes", "memory that all else has allocated", report -> Math.max(0,
+                    report.memory().sessionBytes() + report.memory().namedBytes() + report.memory().heapBytes() - replicatedBytes()));
         }
         gauge(registry, "memory.total", "bytes", "memory of the node", report -> report.memory().totalBytes());
         gauge(registry, "memory.quarantined", "bytes", "freed within heaps, and not to be used again yet",
@@ -70,9 +73,12 @@ public final class NodeMetrics implements MeterBinder, AutoCloseable {
         meters.removeAll();
     }
 
-    /// Replicas need as much again as they store, and refuse writes while that is still unallocated.
     private long freeBytes(NodeReport report) {
-        return Math.clamp(node.replicaSignals().map(ReplicaSignals::unclaimedBytes).orElse(Long.MAX_VALUE), 0, report.memory().freeBytes());
+        return Math.max(0, report.memory().freeBytes() - node.replicaSignals().map(ReplicaSignals::reservedBytes).orElse(0L));
+    }
+
+    private long replicatedBytes() {
+        return node.replicaSignals().map(ReplicaSignals::allocatedBytes).orElse(0L);
     }
 
     private void memory(MeterRegistry registry, String area, ToDoubleFunction<NodeReport> number) {

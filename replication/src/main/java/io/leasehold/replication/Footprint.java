@@ -1,5 +1,6 @@
 package io.leasehold.replication;
 
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.structures.internal.client.cluster.Peers;
@@ -11,12 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// How much of a node's memory its replicas may take.
+/// How much of a node's memory its replicas may take if they are alone there.
 ///
 /// @param pooledBytes what pools take of it
 record Footprint(long memoryBytes, long pooledBytes) {
-    /// Replicas may store this part of the node's memory. The rest is for quarantine and fragmentation, so that applying never lacks room.
-    static final int STORED_PART = 2;
+    private static final int STORED_PART = ReplicaReserve.STORED_PART;
     private static final long MEBIBYTE = 1 << 20;
     private static final long SPARE_HEAP_BYTES = 128 * MEBIBYTE;
 

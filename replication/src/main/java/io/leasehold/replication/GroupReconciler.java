@@ -165,7 +165,10 @@ final class GroupReconciler {
     private void keepReplicas(Layout layout, CatalogueState catalogue) {
         for (Layout.Group group : layout.groups()) {
             if (group.holders().contains(self) && layout.member(self).filter(this::isMe).isPresent()) {
-                groups.ensure(group.id(), group.founders().stream().anyMatch(this::isMe) ? group.founders() : List.of());
+                boolean isFounder = group.founders().stream().anyMatch(this::isMe);
+                if (isFounder || data.identity().groups().contains(group.id()) || !neighbours.isTooCrowdedFor(group.id())) {
+                    groups.ensure(group.id(), isFounder ? group.founders() : List.of());
+                }
             }
         }
         groups.ids().stream().filter(catalogue::isDisbanded).forEach(groups::delete);

@@ -1,6 +1,7 @@
 package io.leasehold.replication;
 
 import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
 /// Gathers what a member tells its probes and its metrics. Thread-safe.
 ///
 /// @param groups gives nothing until the node has joined its cluster
-record MemberSignals(Watchdog watchdog, Footprint footprint, Tables tables, ReplicaQuotas quotas, Path directory,
+record MemberSignals(Watchdog watchdog, Footprint footprint, ReplicaReserve reserve, Tables tables, ReplicaQuotas quotas, Path directory,
         PeerRooms rooms, Budget budget, TokenFloor tokens, Supplier<Optional<Groups>> groups) implements ReplicaSignals {
     private static final System.Logger LOG = System.getLogger(MemberSignals.class.getName());
 
@@ -31,15 +32,21 @@ record MemberSignals(Watchdog watchdog, Footprint footprint, Tables tables, Repl
     }
 
     @Override
-    public long unclaimedBytes() {
-        return (footprint.limitBytes() - tables.storedBytes()) * Footprint.STORED_PART;
+    public long allocatedBytes() {
+        return reserve.shares().replicaBytes();
+    }
+
+    @Override
+    public long reservedBytes() {
+        return reserve.withheldBytes();
     }
 
     @Override
     public List<LimitUsage> limits() {
         List<LimitUsage> all = new ArrayList<>();
-        all.add(new LimitUsage(Limit.REPLICA_MEMORY, tables.storedBytes(), footprint.limitBytes()));
-        all.addAll(rooms.ofSilent(all.getFirst()));
+        long takenBytes = footprint.limitBytes() - reserve.limitBytes();
+        all.add(new LimitUsage(Limit.REPLICA_MEMORY, tables.storedBytes() + takenBytes, footprint.limitBytes()));
+        all.addAll(rooms.ofSilent(new LimitUsage(Limit.REPLICA_MEMORY, tables.storedBytes(), footprint.limitBytes())));
         budget.limits().stream().filter(own -> own.limit() == Limit.JAVA_HEAP).map(rooms::ofSilent).forEach(all::addAll);
         all.add(new LimitUsage(Limit.TOKEN_FLOOR, tokens.needsOperator() ? 1 : 0, 1));
         disk().ifPresent(all::add);

@@ -36,6 +36,8 @@ final class PeerMonitor {
     private final WallClocks clocks;
     private final Supplier<Optional<Groups>> groups;
     private final PeerRooms rooms;
+    private final ExpectedData expected;
+    private final RoomRefresh refresh;
     private final LongSupplier clock;
     private final long startNanos;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
@@ -49,7 +51,10 @@ final class PeerMonitor {
     private record Heard(long sinceNanos, Optional<NodeAnswer.Support> support) {
     }
 
-    PeerMonitor(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, PeerRooms rooms, LongSupplier clock) {
+    PeerMonitor(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, PeerRooms rooms, ExpectedData expected,
+            RoomRefresh refresh, LongSupplier clock) {
+        this.expected = expected;
+        this.refresh = refresh;
         this.rooms = rooms;
         this.self = self;
         this.peers = peers;
@@ -69,6 +74,7 @@ final class PeerMonitor {
         heard.keySet().retainAll(members);
         misses.keySet().retainAll(members);
         rooms.retain(members);
+        compareReplicas();
         for (int node : members) {
             if (node != self && asking.add(node)) {
                 Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects, onResponse));
@@ -91,7 +97,7 @@ final class PeerMonitor {
             Heard before = heard.get(node);
             if (status.isPresent()) {
                 misses.remove(node);
-                rooms.note(node, status.get().roomBytes(), askHeapRoom(node), lackingBytes(node, status.get()));
+                noteRoom(node, status.get());
                 heard.put(node, new Heard(before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
                 onResponse.accept(node);
@@ -107,6 +113,27 @@ final class PeerMonitor {
             // This node is closing.
         } finally {
             asking.remove(node);
+        }
+    }
+
+    private void noteRoom(int node, NodeAnswer.Status status) {
+        rooms.note(node, status.roomBytes(), askHeapRoom(node), lackingBytes(node, status));
+        expected.note(node, status.replicas());
+        compareReplicas();
+    }
+
+    private void compareReplicas() {
+        Layout layout = peers.layout();
+        groups.get().filter(_ -> layout.cluster() != 0).ifPresent(all -> expected.compare(all.progress(),
+                group -> layout.holders(group).contains(self),
+                group -> Optional.ofNullable(all.proposer(group)).filter(own -> own.logMicros().isPresent()).isPresent()));
+    }
+
+    private void askRoom(int node) {
+        try {
+            describe(node).ifPresent(status -> noteRoom(node, status));
+        } catch (IllegalStateException _) {
+            // This node is closing.
         }
     }
 
@@ -198,6 +225,15 @@ final class PeerMonitor {
 
     /// The least room in the memory and on the Java heaps of a group's nodes.
     long roomBytes(int group) {
-        return rooms.leastBytes(peers.layout().holders(group));
+        List<Integer> holders = peers.layout().holders(group);
+        if (group != Place.CATALOGUE.group() && holders.size() > 1) {
+            refresh.runIfDue(this::responding, this::askRoom);
+        }
+        return rooms.leastBytes(holders);
+    }
+
+    /// Whether a group that is to move to this node has to wait until unreplicated data has made room.
+    boolean isTooCrowdedFor(int group) {
+        return rooms.isTooCrowdedFor(expected.bytesOf(group));
     }
 }

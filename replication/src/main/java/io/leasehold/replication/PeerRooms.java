@@ -6,14 +6,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /// Knows how much more the other members can store, in their memory and on their Java heaps. Thread-safe.
 ///
 /// It stores the difference between each member's room and this node's. The members mostly apply the same entries, so that difference stays
-/// accurate for longer than the room itself, even while a member is down.
+/// accurate for longer than the room itself, even while a member is down. Unreplicated data differs between members, so it is left out of
+/// this node's side of the difference.
 final class PeerRooms {
     /// A silent member counts for so long. That covers a restart, and a dead one does not limit the majority for good.
     static final Duration SILENCE_MAX = Duration.ofMinutes(5);
@@ -22,7 +25,9 @@ final class PeerRooms {
     private static final int SELF = -1;
 
     private final LongSupplier memoryRoom;
+    private final LongSupplier sharedRoom;
     private final LongSupplier heapRoom;
+    private final LongSupplier unreplicatedHeap;
     private final LongSupplier clock;
     private final Map<Integer, Lead> byNode = new ConcurrentHashMap<>();
 
@@ -39,8 +44,13 @@ final class PeerRooms {
         }
     }
 
-    PeerRooms(LongSupplier memoryRoom, LongSupplier heapRoom, LongSupplier clock) {
+    /// @param memoryRoom what this node's replicas could still store if they were alone
+    /// @param sharedRoom what they can beside its unreplicated data
+    /// @param unreplicatedHeap what that data stores on the Java heap
+    PeerRooms(LongSupplier memoryRoom, LongSupplier sharedRoom, LongSupplier heapRoom, LongSupplier unreplicatedHeap, LongSupplier clock) {
+        this.unreplicatedHeap = unreplicatedHeap;
         this.memoryRoom = memoryRoom;
+        this.sharedRoom = sharedRoom;
         this.heapRoom = heapRoom;
         this.clock = clock;
     }
@@ -91,17 +101,44 @@ final class PeerRooms {
     }
 
     /// Names what has the least room at this node and at `nodes`.
-    String shortage(int self, List<Integer> nodes) {
+    ///
+    /// @param causeAt asks another member, which alone knows what has filled its memory
+    String shortage(int self, List<Integer> nodes, IntFunction<Optional<String>> causeAt) {
         Room least = tightest(nodes);
         String where = "node " + (least.node == SELF ? self : least.node) + " has room for " + Math.max(0, least.bytes) + " more bytes ";
-        return least.isOnHeap ? where + "on its Java heap; remove data, or start it with more -Xmx"
+        if (least.isOnHeap) {
+            return where + "on its Java heap; remove data, or start it with more -Xmx";
+        }
+        if (least.node != SELF) {
+            return causeAt.apply(least.node).orElse(where + "in its memory; remove data, or start it with more --memory");
+        }
+        return isCrowded()
+                ? where + "beside the unreplicated data in its memory; remove some of that, or start it with more --memory"
                 : where + "in the half of its memory that replicated structures may fill; remove data, or start it with more --memory";
+    }
+
+    /// Whether unreplicated data leaves this node's replicas less than their half. The two rooms are not read at one moment, so a write in
+    /// between must not count.
+    private boolean isCrowded() {
+        long aloneBytes = memoryRoom.getAsLong();
+        return sharedRoom.getAsLong() < Math.min(aloneBytes, memoryRoom.getAsLong());
+    }
+
+    /// Whether unreplicated data keeps this node from taking another replica.
+    ///
+    /// @param storedBytes empty if no member has told the replica's size
+    boolean isTooCrowdedFor(OptionalLong storedBytes) {
+        long bytes = storedBytes.orElse(Long.MAX_VALUE);
+        long heapBytes = Math.max(0, heapRoom.getAsLong());
+        // Members do not tell which part of a replica lies on the heap, so its room counts only where unreplicated data has most of it.
+        return (isCrowded() && bytes > Math.max(0, sharedRoom.getAsLong()))
+                || (unreplicatedHeap.getAsLong() > Math.max(SLACK_BYTES, heapBytes) && bytes > heapBytes);
     }
 
     private Room tightest(List<Integer> nodes) {
         long memoryBytes = memoryRoom.getAsLong();
         long heapBytes = heapRoom.getAsLong();
-        Room least = Room.lesser(SELF, memoryBytes, heapBytes);
+        Room least = Room.lesser(SELF, sharedRoom.getAsLong(), heapBytes);
         for (int node : nodes) {
             Lead lead = byNode.get(node);
             Room other = lead == null ? least : Room.lesser(node, memoryBytes + lead.memoryBytes, heapBytes + lead.heapBytes);

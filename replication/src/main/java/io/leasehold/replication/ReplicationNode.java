@@ -3,15 +3,18 @@ package io.leasehold.replication;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Suppliers;
 import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.DurableNode;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.Link;
 import io.leasehold.rdma.Tls;
@@ -19,6 +22,7 @@ import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.provenance.AddressProbe;
 import io.leasehold.replication.provenance.Provenance;
@@ -37,6 +41,7 @@ import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -46,6 +51,7 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -75,10 +81,14 @@ public final class ReplicationNode implements DurableNode {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     /// The longest that closing waits, as for a thread that hangs in a policy.
     private static final int CLOSE_SECONDS_MAX = 60;
+    /// Less than a client waits for the cause of a refusal.
+    private static final Duration CAUSE_TIMEOUT = Duration.ofMillis(500);
 
     private final NodeOptions options;
     private final Tls tls;
     private final Footprint footprint;
+    private final ExpectedData expected;
+    private final ReplicaReserve reserve;
     private final HeapGuard heap = new HeapGuard(Budget.OF_PROCESS);
     private final Timeouts timeouts;
     private final Health health;
@@ -177,7 +187,12 @@ public final class ReplicationNode implements DurableNode {
 
         @Override
         public String shortageAt(List<Integer> nodes) {
-            return rooms.shortage(options.node(), nodes);
+            return rooms.shortage(options.node(), nodes, ReplicationNode.this::askForCause);
+        }
+
+        @Override
+        public ReplicaReserve reserve() {
+            return reserve;
         }
 
         @Override
@@ -190,6 +205,9 @@ public final class ReplicationNode implements DurableNode {
             RandomGenerator random, Timeouts timeouts) {
         tls = settings.tls();
         footprint = new Footprint(options.memoryBytes(), settings.pooledBytes());
+        expected = new ExpectedData(Maps.toMap(data.identity().groups(), group -> GroupFiles.storedBytes(data.root(), group)));
+        reserve = new ReplicaReserve(options.memoryBytes() - settings.pooledBytes(), this::storedBytes,
+                () -> Math.max(expected.bytes(), receivedBytes()));
         this.timeouts = timeouts;
         health = new Health(options.node(), timeouts, options.clock());
         activity = new Activity(options.clock());
@@ -207,7 +225,8 @@ public final class ReplicationNode implements DurableNode {
         guard = new ReplicaAccessPolicy(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
                 tls.authenticates());
         quotas = new ReplicaQuotas(guard, () -> groups, options.clock());
-        rooms = new PeerRooms(this::roomBytes, Budget.OF_PROCESS::storedRoom, options.clock());
+        rooms = new PeerRooms(() -> footprint.limitBytes() - storedBytes(), reserve::roomBytes, Budget.OF_PROCESS::storedRoom,
+                this::unreplicatedHeapBytes, options.clock());
         provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
@@ -270,7 +289,8 @@ public final class ReplicationNode implements DurableNode {
                 number -> own.get().companion(members.get(number))), streams, options.clock());
         peers = others;
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
-        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, options.clock());
+        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, expected,
+                new RoomRefresh(reserve.marginBytes(), Budget.OF_PROCESS.heapBytes(), this::receivedBytes), options.clock());
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));
@@ -285,8 +305,8 @@ public final class ReplicationNode implements DurableNode {
                 activity, this::fail);
         watchdog.start(this::isControlThreadResponding);
         closers.push(watchdog::close);
-        node.setReplicaSignals(new MemberSignals(watchdog, footprint, memory, quotas, data.root(), rooms, Budget.OF_PROCESS, tokens,
-                () -> Optional.ofNullable(groups)));
+        node.setReplicaSignals(new MemberSignals(watchdog, footprint, reserve, memory, quotas, data.root(), rooms, Budget.OF_PROCESS,
+                tokens, () -> Optional.ofNullable(groups)));
         data.migrate(admission::requireNoOldMember);
         BooleanSupplier admit = admitting(admission, applier, witnesses);
         if (admit.getAsBoolean() && data.identity().hasJoined()) {
@@ -329,10 +349,24 @@ public final class ReplicationNode implements DurableNode {
     }
 
     private Groups startGroups(Peers others, GroupContext surroundings) {
+        if (expected.bytes() > 0) {
+            others.holders(Place.CATALOGUE.group()).stream().filter(member -> member != options.node())
+                    .forEach(member -> Threads.upkeep("leasehold-neighbour").start(() -> askForGrowth(others, member)));
+        }
         Groups all = new Groups(data, others, surroundings);
         groups = all;
         all.start();
         return all;
+    }
+
+    /// The groups may have grown while this node was down, and it serves unreplicated data long before it has loaded them.
+    private void askForGrowth(Peers others, int member) {
+        try {
+            others.describe(member, timeouts.stall()).filter(status -> status.cluster() == data.identity().cluster())
+                    .ifPresent(status -> expected.noteWhileLoading(member, status.replicas()));
+        } catch (IllegalStateException _) {
+            // This node is closing.
+        }
     }
 
     private boolean isControlThreadResponding() {
@@ -344,7 +378,7 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
-    /// Within their share, replicas wait until unreplicated structures have made room.
+    /// Within their share, replicas wait until caches and the quarantine have given memory back.
     private void requireFit(long storedBytes) {
         Peers others = peers;
         if (storedBytes > footprint.limitBytes() && others != null) {
@@ -359,9 +393,32 @@ public final class ReplicationNode implements DurableNode {
         }
     }
 
-    private long roomBytes() {
+    private long storedBytes() {
         Tables memory = tables;
-        return footprint.limitBytes() - (memory == null ? 0 : memory.storedBytes());
+        return memory == null ? 0 : memory.storedBytes();
+    }
+
+    /// What the replicas store, and the long commands of which they have only pieces yet.
+    private long receivedBytes() {
+        Tables memory = tables;
+        return memory == null ? 0 : memory.storedBytes() + memory.payer().bufferedBytes();
+    }
+
+    private long unreplicatedHeapBytes() {
+        Tables memory = tables;
+        return Budget.OF_PROCESS.storedBytes() - (memory == null ? 0 : memory.payer().storedBytes());
+    }
+
+    private Optional<String> askForCause(int member) {
+        Peers others = Objects.requireNonNull(peers);
+        // A node answers for itself and for the holders of the group, so the question names a group that has none.
+        byte[] question = new Request(others.cluster(), Integer.MAX_VALUE, new Request.Shortage(false, 0)).encode();
+        try {
+            return others.call(member, question, CAUSE_TIMEOUT).answer() instanceof NodeAnswer.Data(byte[] text)
+                    ? Optional.of(new String(text, StandardCharsets.UTF_8)) : Optional.empty();
+        } catch (LeaseException _) {
+            return Optional.empty();
+        }
     }
 
     private NodeAnswer.Status status() {
@@ -371,7 +428,7 @@ public final class ReplicationNode implements DurableNode {
             // MemberUpkeep adopts the layout only in its next round, but a client must see its own change of the members at once.
             others.adopt(all.catalogue().layout());
         }
-        return new NodeAnswer.Status(relocation.cluster(), roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
+        return new NodeAnswer.Status(relocation.cluster(), reserve.roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
                 all == null ? List.of() : all.progress());
     }
 

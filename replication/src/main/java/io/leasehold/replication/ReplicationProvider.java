@@ -6,6 +6,7 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.ledger.Budget;
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import io.leasehold.lease.internal.names.DurableIdentity;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -24,6 +25,7 @@ import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.MemoryDivision;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -43,7 +45,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the calls of clients and of other nodes. Thread-safe.
-final class ReplicationProvider implements CallProvider, StreamHandler, IncomingStreams.Service, DurableIdentity {
+final class ReplicationProvider implements CallProvider, StreamHandler, IncomingStreams.Service, DurableIdentity, ReplicaReserve.Source {
     private static final int NAMES_MAX = 256;
 
     private final ReplicaAccessPolicy guard;
@@ -91,6 +93,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         String shortageAt(List<Integer> nodes);
 
         Budget budget();
+
+        ReplicaReserve reserve();
     }
 
     ReplicationProvider(ReplicaAccessPolicy guard, ReplicaQuotas quotas, ObjectHost objects, DataDirectory data, Host host, Health health,
@@ -166,6 +170,11 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         return host.cluster();
     }
 
+    @Override
+    public ReplicaReserve reserve() {
+        return host.reserve();
+    }
+
     private LogPosition positionIn(int group) {
         Groups all = host.groups();
         Proposer proposer = all == null ? null : all.proposer(group);
@@ -186,6 +195,11 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         }
         if (request.body() instanceof Request.HeapRoom) {
             return now(new NodeAnswer.Value(host.budget().storedRoom()));
+        }
+        if (request.body() instanceof Request.MemoryShares) {
+            ReplicaReserve reserve = host.reserve();
+            return now(new NodeAnswer.Data(new MemoryDivision(reserve.shares().replicaBytes(), reserve.withheldBytes(),
+                    reserve.shares().unreplicatedBytes(), reserve.offeredBytes()).encode()));
         }
         if (request.body() instanceof Request.Types) {
             return now(new NodeAnswer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
@@ -300,7 +314,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Query query -> query.slot();
             case Request.Events events -> events.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
-                    Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _, Request.Shortage _ ->
+                    Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _, Request.Shortage _,
+                    Request.MemoryShares _ ->
                 throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +15,7 @@ final class PeerRoomsTest {
 
     private long ownBytes = 10 * GIBIBYTE;
     private long nowNanos;
-    private final PeerRooms rooms = new PeerRooms(() -> ownBytes, () -> ownBytes, () -> nowNanos);
+    private final PeerRooms rooms = new PeerRooms(() -> ownBytes, () -> ownBytes, () -> ownBytes, () -> 0, () -> nowNanos);
 
     @Test
     void aSilentMemberLimitsItsGroups_butNotForGood() {
@@ -48,13 +49,32 @@ final class PeerRoomsTest {
     }
 
     @Test
+    void unreplicatedDataThatLeavesThisNodeGivesNoOtherMemberRoom() {
+        long[] sharedBytes = {0};
+        PeerRooms others = new PeerRooms(() -> 500, () -> sharedBytes[0], () -> 900, () -> 0, () -> 0);
+        others.note(1, 20, OptionalLong.of(900), 0);
+        assertThat(others.leastBytes(GROUP)).isZero();
+        sharedBytes[0] = 500;
+        assertThat(others.leastBytes(GROUP)).isEqualTo(20);
+    }
+
+    @Test
+    void aGroupWaitsForUnreplicatedDataToLeaveTheMemoryOrTheHeap_butNotForAMemberThatIsJustSmall() {
+        OptionalLong group = OptionalLong.of(GIBIBYTE);
+        assertThat(new PeerRooms(() -> ownBytes, () -> 500, () -> ownBytes, () -> 0, () -> 0).isTooCrowdedFor(group)).isTrue();
+        assertThat(new PeerRooms(() -> ownBytes, () -> ownBytes, () -> 500, () -> GIBIBYTE, () -> 0).isTooCrowdedFor(group)).isTrue();
+        assertThat(new PeerRooms(() -> ownBytes, () -> GIBIBYTE, () -> ownBytes, () -> 0, () -> 0).isTooCrowdedFor(group)).isFalse();
+        assertThat(new PeerRooms(() -> 500, () -> 500, () -> 500, () -> 0, () -> 0).isTooCrowdedFor(group)).isFalse();
+    }
+
+    @Test
     void aRefusalNamesTheNodeAndTheMemoryWithTheLeastRoom() {
-        PeerRooms others = new PeerRooms(() -> 500, () -> 900, () -> 0);
+        PeerRooms others = new PeerRooms(() -> 500, () -> 500, () -> 900, () -> 0, () -> 0);
         others.note(1, 700, OptionalLong.of(30), 0);
         others.note(2, 20, OptionalLong.of(900), 0);
 
-        assertThat(others.shortage(7, List.of(7))).contains("node 7 has room for 500 ", "--memory");
-        assertThat(others.shortage(7, List.of(7, 1))).contains("node 1 has room for 30 ", "-Xmx");
-        assertThat(others.shortage(7, List.of(7, 1, 2))).contains("node 2 has room for 20 ", "--memory");
+        assertThat(others.shortage(7, List.of(7), _ -> Optional.empty())).contains("node 7 has room for 500 ", "--memory");
+        assertThat(others.shortage(7, List.of(7, 1), _ -> Optional.empty())).contains("node 1 has room for 30 ", "-Xmx");
+        assertThat(others.shortage(7, List.of(7, 1, 2), _ -> Optional.empty())).contains("node 2 has room for 20 ", "--memory");
     }
 }

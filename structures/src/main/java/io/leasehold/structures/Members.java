@@ -5,6 +5,7 @@ import io.leasehold.lease.Cluster;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.rebalance.MovePlan;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.HealthProbe;
@@ -12,6 +13,7 @@ import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.client.cluster.Survey;
 import io.leasehold.structures.internal.client.lock.ClusterLocks;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.MemoryDivision;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -171,6 +173,14 @@ public final class Members {
         }
         return client.peers().describe(node, SUPPORT_TIMEOUT).flatMap(_ -> HealthProbe.of(client.peers(), node, SUPPORT_TIMEOUT))
                 .map(Health::new);
+    }
+
+    /// How a member's memory is divided; empty if it does not respond, or is of 0.5.0 or earlier.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings({"exports", "InvalidBlockTag"}) // Only the tools call it, and Error Prone does not know the standard tag @hidden.
+    public Optional<MemoryDivision> memoryOf(int node) {
+        return HealthProbe.memoryOf(client.peers(), node, SUPPORT_TIMEOUT);
     }
 
     /// Says whether each [RemoteLock] of the cluster is replicated. In a new cluster it is. One that was founded by 0.2.0 keeps its locks

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.GroupRequirements;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.MemoryDivision;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -85,6 +86,9 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
     void aCheckupHasTheRecordedBytes() {
         assertThat(new Request(6, 7, new Request.Checkup()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "09");
         assertThat(new Request(6, 7, new Request.HeapRoom()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "14");
+        assertThat(new Request(6, 7, new Request.MemoryShares()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "18");
+        assertThat(new MemoryDivision(1, 2, 3, 4).encode()).asHexString()
+                .isEqualTo("0000000000000001" + "0000000000000002" + "0000000000000003" + "0000000000000004");
         assertThat(new Request(6, 7, new Request.Shortage(true, 9)).encode()).asHexString()
                 .isEqualTo("01000000000000000600000007" + "15" + "01" + "00000009");
         NodeAnswer.Health health = new NodeAnswer.Health(List.of("t"), true, 1, 2, 3);

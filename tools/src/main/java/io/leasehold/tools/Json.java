@@ -1,10 +1,12 @@
 package io.leasehold.tools;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.leasehold.structures.Members;
+import io.leasehold.structures.internal.replicated.protocol.MemoryDivision;
 import io.leasehold.tools.Watch.Look;
 import io.leasehold.tools.display.Terminal;
 import java.util.List;
@@ -35,6 +37,11 @@ final class Json {
             Replicas replicas = durable.get(look.address());
             if (replicas != null) {
                 node.add("replicas", GSON.toJsonTree(replicas.all()));
+                MemoryDivision memory = replicas.memory();
+                if (memory != null) {
+                    node.add("memoryDivision", GSON.toJsonTree(ImmutableMap.of("replicatedBytes", memory.replicatedBytes(), "reservedBytes",
+                            memory.reservedBytes(), "unreplicatedBytes", memory.unreplicatedBytes(), "freeBytes", memory.freeBytes())));
+                }
                 if (!replicas.failure().isEmpty()) {
                     node.addProperty("replicasFailure", replicas.failure());
                 }

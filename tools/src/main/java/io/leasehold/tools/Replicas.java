@@ -3,6 +3,7 @@ package io.leasehold.tools;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.structures.Members;
+import io.leasehold.structures.internal.replicated.protocol.MemoryDivision;
 import io.leasehold.tools.Watch.Look;
 import java.util.Collection;
 import java.util.Comparator;
@@ -11,23 +12,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// What a durable node says of its replicas.
 ///
 /// @param failure why it says nothing of them; empty if it does
 /// @param roomBytes how much more they may store, if it says so
-record Replicas(int node, List<Members.Replica> all, String failure, long roomBytes) {
+/// @param memory `null` unless it has said how that is divided
+record Replicas(int node, List<Members.Replica> all, String failure, long roomBytes, @Nullable MemoryDivision memory) {
     /// Replicas take this multiple of the bytes that they store. The excess holds overwritten values that clients may still read.
     private static final int FOOTPRINT = 2;
 
     Replicas(int node, List<Members.Replica> all, String failure) {
-        this(node, all, failure, 0);
+        this(node, all, failure, 0, null);
     }
 
-    /// The unallocated memory of a node, without what its replicas need beside their data.
+    /// The unallocated memory of a node that is of use both to its replicas and to unreplicated data.
     static long freeBytes(Look look, NodeReport report, Map<String, Replicas> durable) {
         Replicas own = durable.get(look.address());
-        long unallocatedBytes = report.memory().freeBytes();
+        long unallocatedBytes = own == null || own.memory == null ? report.memory().freeBytes() : own.memory.freeBytes();
         return own == null || !own.failure.isEmpty() ? unallocatedBytes : Math.clamp(FOOTPRINT * own.roomBytes, 0, unallocatedBytes);
     }
 
@@ -52,7 +55,8 @@ record Replicas(int node, List<Members.Replica> all, String failure, long roomBy
 
     private static Replicas ask(Members members, int node) {
         try {
-            return members.list().stream().filter(member -> member.node() == node).findAny().map(Replicas::of)
+            return members.list().stream().filter(member -> member.node() == node).findAny()
+                    .map(member -> of(member, member.isResponding() ? members.memoryOf(node).orElse(null) : null))
                     .orElseGet(() -> new Replicas(node, List.of(), "it is no member of its cluster"));
         } catch (LeaseException e) {
             return new Replicas(node, List.of(), String.valueOf(e.getMessage()));
@@ -60,7 +64,26 @@ record Replicas(int node, List<Members.Replica> all, String failure, long roomBy
     }
 
     static Replicas of(Members.Member member) {
-        return new Replicas(member.node(), member.replicas(), member.isResponding() ? "" : "it does not respond", member.roomBytes());
+        return of(member, null);
+    }
+
+    private static Replicas of(Members.Member member, @Nullable MemoryDivision memory) {
+        return new Replicas(member.node(), member.replicas(), member.isResponding() ? "" : "it does not respond", member.roomBytes(),
+                memory);
+    }
+
+    /// A row for each node that has said how its memory is divided.
+    static Table memoryTable(Collection<Replicas> nodes) {
+        Table table = new Table("NODE", "REPLICATED", "RESERVED", "UNREPLICATED", "UNRESERVED");
+        for (Replicas one : nodes) {
+            MemoryDivision memory = one.memory;
+            if (memory != null) {
+                table.row(List.of(String.valueOf(one.node), Quantity.bytes(memory.replicatedBytes()),
+                        Quantity.bytes(memory.reservedBytes()), Quantity.bytes(memory.unreplicatedBytes()),
+                        Quantity.bytes(memory.freeBytes())));
+            }
+        }
+        return table;
     }
 
     /// A row for each replica, by group. The replicas of a group may disagree about its leader and term, so each has its own say.

@@ -44,6 +44,10 @@ final class StatusCommand implements Callable<Integer> {
                 out.println(Json.of(looks, durable, System.currentTimeMillis()));
             } else {
                 table(looks, durable).lines().forEach(out::println);
+                if (durable.values().stream().anyMatch(one -> one.memory() != null)) {
+                    out.println();
+                    Replicas.memoryTable(durable.values()).lines().forEach(out::println);
+                }
                 if (!durable.isEmpty()) {
                     out.println();
                     Replicas.table(durable.values()).lines().forEach(out::println);

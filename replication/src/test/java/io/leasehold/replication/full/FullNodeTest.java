@@ -144,7 +144,7 @@ final class FullNodeTest implements RunSeed.Reported {
             List<Tenant> tenants = open(client, plan);
             var readers = range(0, 3).stream().map(i -> client.map("s" + i, Codec.BYTES, Codec.BYTES).timeout(LONG).open()).toList();
             assertThat(readers.getFirst().readPath()).hasToString("mapped");
-            // The replica comes first, since the others would take its half of the memory.
+            // The replica comes first, since the others would leave it little room.
             List<Integer> added = new ArrayList<>(fill(tenants.subList(2, 3)));
             added.addAll(0, fill(tenants.subList(0, 2)));
             for (int i = 0; i < tenants.size(); i++) {

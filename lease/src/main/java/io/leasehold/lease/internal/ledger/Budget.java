@@ -68,6 +68,10 @@ public final class Budget {
         return Math.clamp(limitBytes - bytes(Kind.FIXED) - floorBytes, floorBytes, storedLimitBytes) - bytes(Kind.STORED);
     }
 
+    public long storedBytes() {
+        return bytes(Kind.STORED);
+    }
+
     /// As [#storedRoom()] for names and allocations, which have a little more. A client needs some to lock what it then removes.
     public long bookkeepingRoom() {
         return storedRoom() + heapBytes / EVICTABLE_PART;

@@ -8,12 +8,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// What one node has charged to the [Budget] of its JVM, for what and for whom. Thread-safe.
 public final class Ledger implements AutoCloseable {
     private final Budget budget;
     /// Those that are not empty.
     private final Set<Charge> charges = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable ReplicaReserve reserve;
     private volatile boolean isClosed;
 
     public Ledger(Budget budget) {
@@ -22,6 +24,17 @@ public final class Ledger implements AutoCloseable {
 
     public Budget budget() {
         return budget;
+    }
+
+    /// Keeps room from now on for what the node's replicas have yet to load or receive.
+    public void keep(ReplicaReserve kept) {
+        reserve = kept;
+    }
+
+    /// How much more unreplicated structures may store.
+    long unreplicatedRoom() {
+        ReplicaReserve kept = reserve;
+        return budget.storedRoom() - (kept == null ? 0 : kept.lackingBytes());
     }
 
     /// A new account without a quota.

@@ -45,9 +45,9 @@ public final class Payer {
         return new Charge(this, purpose, structure, evict);
     }
 
-    /// Whether the node has room for so much more stored data, and the quota too. Evictable data makes way for it in both.
+    /// Whether the node has room for so much more unreplicated data, and the quota too. Evictable data makes way for it in both.
     public boolean mayStore(long bytes) {
-        return bytes <= Math.min(budget().storedRoom(), quotaBytes - bytes(Kind.STORED));
+        return bytes <= Math.min(ledger.unreplicatedRoom(), quotaBytes - bytes(Kind.STORED));
     }
 
     /// Whether a call may buffer `bytes` more. A principal may take no more room than it leaves free, so that its burst stalls no other.

@@ -375,6 +375,11 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
             return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; " + account.describe());
         }
         shortage.refused();
+        if (bytes <= memory.longestFreeBytes() && bytes > memory.longestFreeBytes(account.isOfReplicas())) {
+            return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; the node keeps "
+                    + (memory.freeBytes() - Math.max(0, memory.freeBytes(false))) + " of its " + memory.freeBytes()
+                    + " free bytes for its replicas");
+        }
         return new RefusedException(Reason.OUT_OF_MEMORY, bytes + " bytes were asked for; " + memory.freeBytes() + " are free, "
                 + memory.longestFreeBytes() + " in one piece, and " + quarantinedBytes
                 + " wait for leases to end; raise memoryBytes of the node's NodeOptions");

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
 import io.leasehold.lease.internal.node.memory.Allocation;
@@ -10,6 +11,8 @@ import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateExtent;
+import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
+import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.resident.ResidentProvider;
 import java.lang.System.Logger.Level;
@@ -88,7 +91,14 @@ final class MemoryWaits {
         if (heap != null && request instanceof AllocateExtent extent) {
             return bytes > 0 && heap.lacks(extent.kind(), bytes);
         }
-        return bytes > 0 && NodeMemory.roundUp(bytes) > memory.longestFreeBytes();
+        return bytes > 0 && NodeMemory.roundUp(bytes) > memory.longestFreeBytes(mayTakeReserve(request));
+    }
+
+    private boolean mayTakeReserve(Request request) {
+        NodeHeap heap = heapOf(request);
+        return heap != null ? heap.root().account().isOfReplicas()
+                : request instanceof LeaseLock
+                        || (request instanceof OpenHeap open && open.name().startsWith(ReservedNames.REPLICA_PREFIX));
     }
 
     /// Whether memory is about to become free: in `heap` by leases that end, or in the node by chunks that heaps give back.
@@ -146,6 +156,6 @@ final class MemoryWaits {
             return false;
         }
         NodeHeap heap = heapOf(request);
-        return memory.mustWaitFor(desk.bytesWanted(request)) || desk.hasReclaimable() || expectsMore(heap);
+        return memory.mustWaitFor(desk.bytesWanted(request), mayTakeReserve(request)) || desk.hasReclaimable() || expectsMore(heap);
     }
 }

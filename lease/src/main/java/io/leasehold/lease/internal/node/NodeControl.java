@@ -6,6 +6,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.call.CallProvider;
 import io.leasehold.lease.internal.ledger.Ledger;
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.EngineAuthoriser;
@@ -97,6 +98,10 @@ public final class NodeControl implements ControlLoop.Turns {
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
         memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), setup.pools, fabric.parts().size(), chance),
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
+        if (replication instanceof ReplicaReserve.Source replicas) {
+            memory.memory().keep(replicas.reserve(), memory.caches()::bytes);
+            ledger.keep(replicas.reserve());
+        }
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
         authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, timerQueue);

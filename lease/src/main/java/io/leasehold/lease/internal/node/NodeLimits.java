@@ -28,7 +28,8 @@ record NodeLimits(NodeOptions options, SessionTable sessions, NodeCalls calls, M
         long returningBytes = report.memory().quarantinedBytes() + cached.values().stream().mapToLong(Long::longValue).sum();
         List<LimitUsage> all = new ArrayList<>(budget.limits());
         all.addAll(calls.limits());
-        all.add(new LimitUsage(Limit.MEMORY, memory.bytes() - memory.freeBytes() - returningBytes, memory.bytes()));
+        long freeBytes = Math.max(0, memory.freeBytes(false));
+        all.add(new LimitUsage(Limit.MEMORY, memory.bytes() - freeBytes - returningBytes, memory.bytes()));
         memory.pools().values().forEach(pool -> all.add(pool.usage()));
         all.add(new LimitUsage(Limit.WORK_QUEUE, ledger.largestBytes(Purpose.JOBS), memory.bytes()));
         all.add(new LimitUsage(Limit.NAMES, desk.mostNames(), MemoryDesk.NAMES_MAX));

@@ -7,8 +7,11 @@ public interface ReplicaSignals {
     /// A sentence for each reason why the member cannot stand in for another; none if it is ready. It does not block.
     List<String> obstacles();
 
-    /// How much more of the node's memory the replicas may claim, including what they need beside their data.
-    long unclaimedBytes();
+    /// What the replicas have allocated of the node's memory.
+    long allocatedBytes();
+
+    /// The free memory that only they may take.
+    long reservedBytes();
 
     List<LimitUsage> limits();
 }

@@ -52,7 +52,11 @@ public final class Account {
 
     /// Whether the Java heap has room for another name or allocation. A replica has to take what its log has admitted.
     public boolean hasBookkeepingRoom() {
-        return payer.budget().bookkeepingRoom() >= NAME_BYTES || principal.startsWith(ReservedNames.APPLIER_PREFIX);
+        return payer.budget().bookkeepingRoom() >= NAME_BYTES || isOfReplicas();
+    }
+
+    public boolean isOfReplicas() {
+        return principal.startsWith(ReservedNames.APPLIER_PREFIX);
     }
 
     public Quota quota() {

@@ -89,10 +89,17 @@ public final class CacheMemory {
 
     public void add(NodeHeap heap, Usage usage, Engine engine) {
         caches.put(heap, new Cache(heap, usage, engine));
+        memory.tellShares();
     }
 
     public void remove(NodeHeap heap) {
         caches.remove(heap);
+        memory.tellShares();
+    }
+
+    /// What all caches would give up for other data.
+    public long bytes() {
+        return caches.values().stream().mapToLong(Cache::bytes).sum();
     }
 
     /// Runs `allocation` for a heap's engine. If the heap is a cache, it may grow only by its allowance meanwhile.
@@ -115,7 +122,7 @@ public final class CacheMemory {
         }
         Supplier<Boolean> isEntitled = Suppliers.memoize(() -> kind == HeapKind.INDEX || isFragmented(cache.heap, minBytes));
         long bytes = Math.min(allowance(cache, null, isEntitled), allowance(cache, cache.account(), isEntitled));
-        if (Math.min(bytes, memory.longestFreeBytes()) < minBytes && minBytes >= LONG_BLOCK_BYTES && isEntitled.get()) {
+        if (Math.min(bytes, memory.longestFreeBytes(false)) < minBytes && minBytes >= LONG_BLOCK_BYTES && isEntitled.get()) {
             noteNeed(minBytes);
             missedBytes = Math.min(missedBytes() + minBytes, MISSED_TIMES * memory.bytes() / RESERVE_PART);
             missedNanos = clock.getAsLong();
@@ -157,7 +164,7 @@ public final class CacheMemory {
     }
 
     private long freeBytes(@Nullable Account account) {
-        return account == null ? memory.freeBytes() : account.roomBytes();
+        return account == null ? memory.freeBytes(false) : account.roomBytes();
     }
 
     private long limitBytes(@Nullable Account account) {
@@ -183,14 +190,14 @@ public final class CacheMemory {
     }
 
     private void noteNeed(long bytes) {
-        if (bytes > memory.longestFreeBytes()) {
+        if (bytes > memory.longestFreeBytes(false)) {
             neededBytes = isNeeded() ? Math.min(neededBytes, bytes) : bytes;
             neededNanos = clock.getAsLong();
         }
     }
 
     private boolean isNeeded() {
-        return neededBytes > memory.longestFreeBytes() && clock.getAsLong() - neededNanos < NEED_NANOS;
+        return neededBytes > memory.longestFreeBytes(false) && clock.getAsLong() - neededNanos < NEED_NANOS;
     }
 
     /// What the caches of each account would give up for other data.
@@ -261,7 +268,7 @@ public final class CacheMemory {
     /// The next chunk to empty for a range of this length. A request that no eviction can serve costs the caches nothing.
     private Optional<HeapChunk> inTheWay(long bytes) {
         List<Cache> all = cachesOf(null);
-        if (yielding.stream().anyMatch(chunk -> chunk.bytes() >= bytes) || memory.mustWaitFor(bytes)) {
+        if (yielding.stream().anyMatch(chunk -> chunk.bytes() >= bytes) || memory.mustWaitFor(bytes, false)) {
             return Optional.empty();
         }
         return ofGreediest(all, bytes).or(() -> Stream.concat(yielding.stream(), all.stream().flatMap(this::chunksOf))

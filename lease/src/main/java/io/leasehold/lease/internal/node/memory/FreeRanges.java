@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.node.memory;
 
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
@@ -14,6 +15,7 @@ public final class FreeRanges {
     private final SpanPages spans = new SpanPages();
     private final LongPredicate isBorder;
     private long bytes;
+    private long shortBytes;
 
     /// @param isBorder whether ranges on the two sides of an offset must not be joined
     FreeRanges(LongPredicate isBorder) {
@@ -28,6 +30,16 @@ public final class FreeRanges {
     /// The length of the longest range; 0 if there is none.
     long longest() {
         return spans.longest();
+    }
+
+    /// The length of the longest range that is shorter than `lengthBytes`; 0 if there is none.
+    long longestBelow(long lengthBytes) {
+        return spans.longestBelow(lengthBytes);
+    }
+
+    /// The bytes of the ranges that are too short to count for replicas.
+    long shortBytes() {
+        return shortBytes;
     }
 
     /// Where the range begins that ends at `offset`; `offset` if there is none.
@@ -105,10 +117,12 @@ public final class FreeRanges {
     private void insert(Span span) {
         spans.add(span);
         bytes += span.lengthBytes;
+        shortBytes += span.lengthBytes < ReplicaReserve.RANGE_BYTES_MIN ? span.lengthBytes : 0;
     }
 
     private void remove(Span span) {
         spans.remove(span);
         bytes -= span.lengthBytes;
+        shortBytes -= span.lengthBytes < ReplicaReserve.RANGE_BYTES_MIN ? span.lengthBytes : 0;
     }
 }

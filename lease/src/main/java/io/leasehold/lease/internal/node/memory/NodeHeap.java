@@ -130,7 +130,11 @@ public final class NodeHeap {
     }
 
     private long longestGrowthBytes() {
-        return Math.min(growthBytesMax, Math.min(memory.longestFreeBytes(), account.roomBytes()));
+        return Math.min(growthBytesMax, Math.min(memory.longestFreeBytes(account.isOfReplicas()), account.roomBytes()));
+    }
+
+    private long roomBytes() {
+        return Math.clamp(memory.freeBytes(account.isOfReplicas()), 0, account.roomBytes());
     }
 
     public HeapUsers users() {
@@ -275,7 +279,7 @@ public final class NodeHeap {
 
     private boolean sparesReserve(long ownBytes) {
         long reserve = limitBytes() / RESERVED_PART;
-        return Math.min(memory.freeBytes(), account.roomBytes()) <= reserve && ownBytes >= 2 * reserve;
+        return roomBytes() <= reserve && ownBytes >= 2 * reserve;
     }
 
     /// Whether [#allocate] would have the heap grow.
@@ -345,6 +349,8 @@ public final class NodeHeap {
             chunkBytes.merge(kind, space.reservedBytes(), Long::sum);
             free(kind).add(space.offset(), space.reservedBytes());
             publishChunks();
+            // Only now does the chunk of a cache count as evictable.
+            memory.tellShares();
         }
     }
 
@@ -512,7 +518,7 @@ public final class NodeHeap {
 
     private List<HeapChunk> sparsest(HeapKind kind, double livePartMax, int countMax) {
         List<HeapChunk> ofKind = chunks.values().stream().filter(chunk -> chunk.kind == kind && !chunk.isDraining).toList();
-        return Compaction.choose(ofKind, livePartMax, Math.min(memory.freeBytes(), account.roomBytes()) / 2, countMax);
+        return Compaction.choose(ofKind, livePartMax, roomBytes() / 2, countMax);
     }
 
     /// Allocates again from the draining chunks that still hold blocks.

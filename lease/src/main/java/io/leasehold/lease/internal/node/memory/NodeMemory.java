@@ -1,6 +1,8 @@
 package io.leasehold.lease.internal.node.memory;
 
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.internal.ledger.ReplicaReserve;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.rdma.internal.pages.SystemPages;
 import java.lang.foreign.MemorySegment;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// is being zeroed. For one thread.
 ///
 /// The [BlockPool]s lie at its end. The rest is *general* memory, and the methods that tell what is free count only that.
+/// At a durable node only replicas get the memory of the [ReplicaReserve].
 public final class NodeMemory {
     /// Every allocation and extent starts at a multiple of it and has a multiple of it.
     static final int GRANULE_BYTES = 64;
@@ -42,6 +46,11 @@ public final class NodeMemory {
     private final TreeMap<Long, BlockPool> poolsByOffset = new TreeMap<>();
     private Consumer<Account> onAllocate = _ -> { };
     private Consumer<Allocation> onFree = this::recycle;
+    private @Nullable ReplicaReserve reserve;
+    private LongSupplier cachedBytes = () -> 0;
+    // What is allocated of the general memory.
+    private long replicaBytes;
+    private long unreplicatedBytes;
     private int withheld;
     private long freedBytes;
     private long scrubbedBytes;
@@ -69,6 +78,26 @@ public final class NodeMemory {
     /// Has `action` see each account that is charged.
     void onAllocate(Consumer<Account> action) {
         onAllocate = action;
+    }
+
+    /// Keeps memory for replicas from now on.
+    ///
+    /// @param cached what caches would give up
+    public void keep(ReplicaReserve kept, LongSupplier cached) {
+        reserve = kept;
+        cachedBytes = cached;
+        tellShares();
+    }
+
+    void tellShares() {
+        if (reserve != null) {
+            reserve.note(new ReplicaReserve.Shares(replicaBytes, unreplicatedBytes, cachedBytes.getAsLong(), usableBytes() + freedBytes,
+                    zeroed.shortBytes(), zeroed.longest() + freedBytes));
+        }
+    }
+
+    private long usableBytes() {
+        return zeroed.bytes() - zeroed.shortBytes();
     }
 
     /// The allocations that overlap `[start, end)`.
@@ -101,9 +130,18 @@ public final class NodeMemory {
         return generalBytes;
     }
 
-    /// Bytes that can be allocated.
+    /// Bytes that are not allocated.
     public long freeBytes() {
         return zeroed.bytes() + freedBytes;
+    }
+
+    /// Bytes that replicas, or else unreplicated data, can allocate; negative if the latter has some of the reserve.
+    public long freeBytes(boolean isForReplicas) {
+        if (reserve == null || isForReplicas) {
+            return freeBytes();
+        }
+        long spareBytes = reserve.spareBytes(replicaBytes, usableBytes() + freedBytes);
+        return spareBytes < 0 ? spareBytes : spareBytes + zeroed.shortBytes();
     }
 
     /// Bytes that are allocated to memory of a kind.
@@ -116,9 +154,23 @@ public final class NodeMemory {
         return zeroed.longest();
     }
 
+    /// The same for replicas, or else for unreplicated data. An allocation takes the shortest range that suffices, so one that fits into a
+    /// range which is too short for replicas costs them nothing.
+    public long longestFreeBytes(boolean isForReplicas) {
+        return reserve == null || isForReplicas ? zeroed.longest()
+                : Math.max(longestSpareBytes(reserve), zeroed.longestBelow(ReplicaReserve.RANGE_BYTES_MIN));
+    }
+
+    private long longestSpareBytes(ReplicaReserve kept) {
+        long longest = zeroed.longest();
+        long clearanceBytes = kept.clearanceBytes();
+        long rangeBytes = longest < clearanceBytes ? longest : Math.max(longest - clearanceBytes, zeroed.longestBelow(longest));
+        return Math.min(rangeBytes, kept.spareBytes(replicaBytes, usableBytes())) & -GRANULE_BYTES;
+    }
+
     /// Whether `lengthBytes` cannot be had now, but perhaps when all that is free was zeroed.
-    public boolean mustWaitFor(long lengthBytes) {
-        return freedBytes > 0 && lengthBytes <= freeBytes() && roundUp(lengthBytes) > zeroed.longest();
+    public boolean mustWaitFor(long lengthBytes, boolean isForReplicas) {
+        return freedBytes > 0 && lengthBytes <= freeBytes() && roundUp(lengthBytes) > longestFreeBytes(isForReplicas);
     }
 
     /// How many bytes were zeroed since the node was started.
@@ -135,7 +187,14 @@ public final class NodeMemory {
     ///
     /// @return the allocation, or `null` if there is no zeroed range so long, or the account has no room for it
     public @Nullable Allocation allocate(long lengthBytes, Allocation.Use use, Account account) {
-        return lengthBytes > bytes() ? null : allocate(zeroed, lengthBytes, roundUp(lengthBytes), use, account);
+        boolean fits = lengthBytes <= longestFreeBytes(account.isOfReplicas() || mayTakeReserve(lengthBytes, use));
+        return fits ? allocate(zeroed, lengthBytes, roundUp(lengthBytes), use, account) : null;
+    }
+
+    /// A client may need a lock to remove data. All the locks that a node can name take only 8 MiB.
+    private boolean mayTakeReserve(long lengthBytes, Allocation.Use use) {
+        return reserve != null && use instanceof Allocation.Use.Named && ReservedNames.isLock(use.target().name(), lengthBytes)
+                && zeroed.bytes() > reserve.clearanceBytes();
     }
 
     /// Allocates the first `lengthBytes` of a zeroed block of `pool`, and charges the whole block.
@@ -154,7 +213,9 @@ public final class NodeMemory {
     /// @return `null` if it has no such range at hand
     @Nullable Allocation allocatePages(long lengthBytes, Allocation.Use use, Account account) {
         long reserved = roundUpToPages(lengthBytes);
-        return lengthBytes > bytes() || reserved > account.roomBytes() ? null
+        // The range that fits best may not be aligned, and the next may be of the reserve.
+        boolean needsReserve = reserve != null && !account.isOfReplicas() && reserved > longestSpareBytes(reserve);
+        return lengthBytes > bytes() || reserved > account.roomBytes() || needsReserve ? null
                 : handOut(zeroed.takeAligned(reserved, SystemPages.PAGE_BYTES), lengthBytes, reserved, use, account);
     }
 
@@ -170,8 +231,18 @@ public final class NodeMemory {
         account.charge(allocation, 1);
         onAllocate.accept(account);
         allocations.add(allocation);
-        bytesByKind.merge(use.target().kind(), reserved, Long::sum);
+        count(allocation, reserved);
+        tellShares();
         return allocation;
+    }
+
+    private void count(Allocation allocation, long changeBytes) {
+        bytesByKind.merge(allocation.use().target().kind(), changeBytes, Long::sum);
+        if (allocation.account().isOfReplicas()) {
+            replicaBytes += changeBytes;
+        } else if (allocation.offset() < generalBytes) {
+            unreplicatedBytes += changeBytes;
+        }
     }
 
     /// Frees an allocation that no lease lives on.
@@ -180,8 +251,7 @@ public final class NodeMemory {
             throw new IllegalStateException("allocation at " + allocation.offset() + " has leases or was freed before");
         }
         allocations.remove(allocation);
-        long reserved = allocation.reservedBytes();
-        bytesByKind.merge(allocation.use().target().kind(), -reserved, Long::sum);
+        count(allocation, -allocation.reservedBytes());
         allocation.account().charge(allocation, -1);
         withheld++;
         onFree.accept(allocation);
@@ -208,6 +278,7 @@ public final class NodeMemory {
         } else {
             pool.freedBytes += reserved;
         }
+        tellShares();
     }
 
     /// The allocation that holds the byte at `offset`, if there is one.
@@ -272,6 +343,7 @@ public final class NodeMemory {
                 freed.addFirst(new Span(span.offset() + now, span.lengthBytes() - now));
             }
         }
+        tellShares();
         return !freed.isEmpty();
     }
 }

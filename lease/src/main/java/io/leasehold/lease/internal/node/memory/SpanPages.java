@@ -64,6 +64,11 @@ final class SpanPages {
         return sizes.isEmpty() ? 0 : sizes.last().lengthBytes;
     }
 
+    long longestBelow(long lengthBytes) {
+        Size size = sizes.lower(new Size(lengthBytes, Long.MIN_VALUE));
+        return size == null ? 0 : size.lengthBytes;
+    }
+
     /// The first of the shortest ranges that have `lengthBytes`.
     @Nullable Span fitting(long lengthBytes) {
         Size size = sizes.ceiling(new Size(lengthBytes, Long.MIN_VALUE));

@@ -350,11 +350,11 @@ final class NodeHeapProperties {
             assertThat(memory.scrub(1000)).as("more to do").isTrue();
             assertThat(memory.freeBytes()).isEqualTo(1 << 20);
             assertThat(memory.allocate((1 << 20) + 1, use, account())).isNull();
-            assertThat(memory.mustWaitFor((1 << 20) + 1)).isFalse();
+            assertThat(memory.mustWaitFor((1 << 20) + 1, false)).isFalse();
             assertThat(memory.allocate(1 << 20, use, account())).isNull();
-            assertThat(memory.mustWaitFor(1 << 20)).isTrue();
+            assertThat(memory.mustWaitFor(1 << 20, false)).isTrue();
             assertThat(memory.scrub(1 << 20)).isFalse();
-            assertThat(memory.mustWaitFor(1 << 20)).isFalse();
+            assertThat(memory.mustWaitFor(1 << 20, false)).isFalse();
             assertThat(Objects.requireNonNull(memory.allocate(1 << 20, use, account())).lengthBytes()).isEqualTo(1 << 20);
             assertThat(bytes.mismatch(MemorySegment.ofArray(new byte[1 << 20]))).isEqualTo(-1);
         }

@@ -3,7 +3,9 @@ package io.leasehold.structures.internal.client.cluster;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.MemoryDivision;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.time.Duration;
@@ -46,9 +48,19 @@ public final class HealthProbe {
         return found;
     }
 
+    /// Empty if the node does not respond, or is of 0.5.0 or earlier.
+    public static Optional<MemoryDivision> memoryOf(Peers peers, int node, Duration timeout) {
+        return ask(peers, node, new Request.MemoryShares(), timeout).orElse(null) instanceof NodeAnswer.Data(byte[] bytes)
+                ? Optional.of(Decoder.read(bytes, MemoryDivision::decode)) : Optional.empty();
+    }
+
     private static Optional<NodeAnswer> ask(Peers peers, int node, Duration timeout) {
+        return ask(peers, node, new Request.Checkup(), timeout);
+    }
+
+    private static Optional<NodeAnswer> ask(Peers peers, int node, Request.Body question, Duration timeout) {
         try {
-            return Optional.of(peers.call(node, new Request(peers.cluster(), 0, new Request.Checkup()).encode(), timeout).answer());
+            return Optional.of(peers.call(node, new Request(peers.cluster(), 0, question).encode(), timeout).answer());
         } catch (LeaseException _) {
             return Optional.empty();
         }

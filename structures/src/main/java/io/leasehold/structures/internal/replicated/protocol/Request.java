@@ -78,6 +78,10 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     public record HeapRoom() implements Body {
     }
 
+    /// Asks any node after 0.5.0 who has its memory: `Data`, a [MemoryDivision].
+    public record MemoryShares() implements Body {
+    }
+
     /// Asks a node after 0.4.0 why it has just answered `Full`, which released clients could not decode with a cause: `Data`, a text.
     ///
     /// @param bytes the length of the refused request
@@ -151,6 +155,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 19 -> new Events(in.i32(), in.i64(), in.bool(), in.bool(), in.bool());
             case 20 -> new HeapRoom();
             case 21 -> new Shortage(in.bool(), in.i32());
+            case 24 -> new MemoryShares();
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -174,6 +179,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
             case HeapRoom _ -> out.u8(20);
+            case MemoryShares _ -> out.u8(24);
             case Shortage shortage -> out.u8(21).bool(shortage.isOfLocks).i32(shortage.bytes);
             case Export export -> out.u8(16).i64(export.id).list(export.slots, Encoder::i32);
             case Events events ->
