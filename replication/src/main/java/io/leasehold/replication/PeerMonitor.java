@@ -39,6 +39,7 @@ final class PeerMonitor {
     private final ExpectedData expected;
     private final RoomRefresh refresh;
     private final LongSupplier clock;
+    private final LogRevisions revisions;
     private final long startNanos;
     private final Map<Integer, Heard> heard = new ConcurrentHashMap<>();
     private final Map<Integer, Integer> misses = new ConcurrentHashMap<>();
@@ -61,6 +62,7 @@ final class PeerMonitor {
         this.clocks = clocks;
         this.groups = groups;
         this.clock = clock;
+        revisions = new LogRevisions(self, peers);
         startNanos = clock.getAsLong();
         timeAskedNanos = startNanos - CLOCK_RETRY_NANOS;
     }
@@ -100,6 +102,7 @@ final class PeerMonitor {
                 noteRoom(node, status.get());
                 heard.put(node, new Heard(before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
+                revisions.follow(node, before == null);
                 onResponse.accept(node);
             } else {
                 heard.remove(node);
@@ -201,6 +204,10 @@ final class PeerMonitor {
         return groups.get().map(all -> all.proposer(Place.CATALOGUE.group())).filter(one -> !one.replica().history().isEmpty()).isPresent()
                 || (layout.cluster() != 0 && layout.members().stream().allMatch(member -> member.node() == self
                         || clocks.hasRead(member.node()) || (isLate && member.directory() == 0 && !clocks.abstains(member.node()))));
+    }
+
+    LogRevisions revisions() {
+        return revisions;
     }
 
     boolean missesAny() {

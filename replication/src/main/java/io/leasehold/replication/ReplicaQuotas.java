@@ -127,6 +127,7 @@ final class ReplicaQuotas {
         return switch (operation) {
             case Operation.Edits(List<Edit> edits) -> Edit.hasAny(edits, Edit.Action.WRITE);
             case Operation.Put _, Operation.Write _, Operation.FetchAdd _, Operation.CompareSwap _, Operation.Create _ -> true;
+            case Operation.GiveBack _ -> true;
             // The caller asks only about those that may grow.
             case Operation.OnObject _ -> true;
             default -> false;

@@ -116,6 +116,7 @@ public final class ReplicationNode implements DurableNode {
     private volatile @Nullable Peers peers;
     private volatile @Nullable ClusterBootstrap admission;
     private volatile @Nullable Witnesses witnesses;
+    private volatile @Nullable LogRevisions revisions;
     private volatile @Nullable Groups groups;
     private volatile @Nullable Throwable failure;
 
@@ -193,6 +194,12 @@ public final class ReplicationNode implements DurableNode {
         @Override
         public ReplicaReserve reserve() {
             return reserve;
+        }
+
+        @Override
+        public boolean areAllCurrent() {
+            LogRevisions known = revisions;
+            return known != null && known.areAllCurrent();
         }
 
         @Override
@@ -291,6 +298,7 @@ public final class ReplicationNode implements DurableNode {
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
         PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, expected,
                 new RoomRefresh(reserve.marginBytes(), Budget.OF_PROCESS.heapBytes(), this::receivedBytes), options.clock());
+        revisions = neighbours.revisions();
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
                         : members.get(self));

@@ -89,6 +89,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
 
         TokenFloor tokens();
 
+        /// See [LogRevisions#areAllCurrent].
+        boolean areAllCurrent();
+
         /// See [PeerRooms#shortage].
         String shortageAt(List<Integer> nodes);
 
@@ -200,6 +203,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             ReplicaReserve reserve = host.reserve();
             return now(new NodeAnswer.Data(new MemoryDivision(reserve.shares().replicaBytes(), reserve.withheldBytes(),
                     reserve.shares().unreplicatedBytes(), reserve.offeredBytes()).encode()));
+        }
+        if (request.body() instanceof Request.LogRevision) {
+            return now(new NodeAnswer.Value(Request.LogRevision.CURRENT));
         }
         if (request.body() instanceof Request.Types) {
             return now(new NodeAnswer.Support(objects.signatures(), all == null ? List.of() : all.where(Structures::hasSuspendedObject)));
@@ -315,7 +321,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Events events -> events.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
                     Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _, Request.Shortage _,
-                    Request.MemoryShares _ ->
+                    Request.MemoryShares _, Request.LogRevision _ ->
                 throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
@@ -346,12 +352,23 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Propose(Command command) when command.operation() instanceof Operation.Configure change -> change.isQuery()
                     ? proposer.settings(slot, spec)
                     : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
-            case Request.Propose(Command command) -> proposer.propose(command, spec, call.bytes());
+            case Request.Propose(Command command) -> command.operation() instanceof Operation.GiveBack
+                    ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, call.bytes());
             case Request.Await await -> proposer.await(slot, await.forRoom());
             case Request.Events events ->
                 spec.hasEvents() ? proposer.events(events, spec) : now(new NodeAnswer.Invalid("'" + spec.name() + "' has no events"));
             default -> proposer.authorise(slot, spec);
         };
+    }
+
+    /// The client falls back to an older operation after a refusal, so only the leader may refuse.
+    private CompletableFuture<Response> proposeIfAllCurrent(Origin call, Command command, Proposer proposer, Spec spec) {
+        if (!proposer.isLeader()) {
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        return CompletableFuture.supplyAsync(host::areAllCurrent, raftThreads).thenCompose(areAll -> areAll
+                ? proposer.propose(command, spec, call.bytes())
+                : now(new NodeAnswer.Invalid("a member runs 0.5.0 or earlier, or has not responded yet")));
     }
 
     private CompletableFuture<Response> onObject(Origin call, Request.Body body, Proposer proposer, int slot, Spec spec) {

@@ -177,15 +177,15 @@ final class AcceptedWorkAtCloseTest {
     }
 
     @Test
-    void anUnknownTargetPutsOnlyTheRefusedElementAtStake_andACloseReportsItsLoss() {
+    void whatAnUnknownTargetRefusesNeedsNoRoomAtAClose() {
         var queue = queue(observer).capacity(100).open();
         queue.addAll(numbers(100));
         Collection<Integer> picky = new TreeSet<>((one, other) -> Integer.compare(Objects.checkIndex(one, 10), other));
         var draining = queue(client).timeout(Duration.ofSeconds(1)).open();
         assertThatExceptionOfType(IndexOutOfBoundsException.class).isThrownBy(() -> draining.drainTo(picky));
-        assertThat(queue).containsSequence(numbers(100).subList(11, 100));
+        assertThat(queue).containsExactlyElementsOf(numbers(100).subList(10, 100));
         IntStream.iterate(100, queue::offer, i -> i + 1).forEach(_ -> { });
-        Throwable report = catchThrowable(client::close);
-        assertThat(queue.contains(10) ? "has lost 1 " : report.getMessage()).contains("has lost 1 ");
+        client.close();
+        assertThat(queue).containsExactlyElementsOf(numbers(110).subList(10, 110));
     }
 }

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 /// *Order and atomicity.* `offer`, `put`, `poll`, `take`, `peek` and `remainingCapacity() > 0` as far as `offer` tells are
 /// linearizable, and the order is first in, first out; `addAll` and `drainTo` are sequences of such operations, in order. `size`
 /// counts elements that wait, exactly when nobody changes the queue; iterators are weakly consistent and may remove. A bounded
-/// queue takes no element beyond its capacity, and `offer` returns `false` only if it was full at some instant of the call.
+/// queue takes no new element beyond its capacity, and `offer` returns `false` only if it was full at some instant of the call.
 ///
 /// *Cost.* A call takes one round trip, for up to 1,024 elements. A consumer needs one more after it has found the queue empty.
 /// One-sidedly, `offer` takes one round trip, `poll` one while elements are known to wait, and else two; `addAll` and `drainTo` likewise
@@ -94,7 +94,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final QueueSearch<E> search;
     private final QueueShape shape;
     private final Undelivered<E> undelivered;
-    private final Deque<E> returned;
+    private final Deque<Taken<E>> returned;
     private final AcceptedWork work;
     private final Supplier<AsyncRemoteQueue<E>> async;
     private volatile boolean isClosed;
@@ -107,7 +107,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         shape = store.shape();
         consumers = store.consumers();
         producers = store.producers();
-        undelivered = new Undelivered<>(name, this::offer);
+        undelivered = new Undelivered<>(name, store);
         returned = undelivered.elements();
         search = new QueueSearch<>(store, returned, codec);
         work = new AcceptedWork("queue '" + name + "'", limit, store.pacing(), HeapShare.OF_PROCESS);
@@ -217,8 +217,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         if (shape.isAcknowledged()) {
             return receiveAndAcknowledge(waits);
         }
-        E kept = returned.poll();
-        return kept != null ? kept : takeOne(waits, waitNanos);
+        Taken<E> kept = returned.poll();
+        return kept != null ? kept.get() : takeOne(waits, waitNanos);
     }
 
     /// What is only received comes back if this process dies before the caller has it.
@@ -237,23 +237,14 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         try {
             store.taker(waitNanos).take(1, waits, taken);
         } catch (OutcomeUnknownException e) {
-            keep(taken);
+            undelivered.giveBack(taken);
             throw e;
         }
         if (taken.isEmpty()) {
             return null;
         }
-        keep(taken.subList(1, taken.size()));
+        undelivered.giveBack(taken.subList(1, taken.size()));
         return taken.getFirst().get();
-    }
-
-    /// Keeps elements for the next callers of this object.
-    private void keep(List<Taken<E>> taken) {
-        for (Taken<E> element : taken) {
-            if (element.value() != null) {
-                undelivered.addLast(element.value());
-            }
-        }
     }
 
     /// Takes the first element, waiting for one as long as it takes.
@@ -317,8 +308,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     @Override
     public @Nullable E peek() {
         requireOpen();
-        E kept = returned.peek();
-        return kept != null ? kept : store.peek();
+        Taken<E> kept = returned.peek();
+        return kept != null ? kept.get() : store.peek();
     }
 
     /// Moves all elements to `target`, in order, with a call for every 1,024, or one or two one-sided round trips for every 64.
@@ -336,12 +327,14 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         return moved == null ? 0 : moved;
     }
 
-    /// Moves up to `most` elements to `target`, in order. What `target` refuses is still in the queue.
+    /// Moves up to `most` elements to `target`, in order. An element that `target` refuses, and those behind it, stay at the head of the
+    /// queue. Other consumers may pass it while `target` has it, and producers may take its room, so that a bounded queue then exceeds its
+    /// capacity.
     ///
-    /// With [DeliveryMode#ACKNOWLEDGED] it is given back. Acknowledging costs a call, or two one-sided round trips, more for each batch;
-    /// what fails to be acknowledged comes back. Otherwise it takes only as many at a time as `target` is sure to accept: any number for
-    /// the JDK's lists, deques and hash sets, the remaining capacity of its blocking queues, and else one. An element that is refused all
-    /// the same is kept for the next callers of this object, and after about 3 s put at the end of the queue.
+    /// With [DeliveryMode#ACKNOWLEDGED], acknowledging costs a call, or two one-sided round trips, more for each batch; what fails to be
+    /// acknowledged comes back. Otherwise it takes only as many at a time as `target` is sure to accept: any number for the JDK's lists,
+    /// deques and hash sets, the remaining capacity of its blocking queues, and else one. It gives back an element that is refused all the
+    /// same. While the node is unreachable or lacks the memory, this object keeps that element for its next callers.
     ///
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `target`; those before them are
     @Override
@@ -356,11 +349,11 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
         requireOpen();
         int moved = 0;
-        for (E kept = most > 0 ? returned.poll() : null; kept != null; kept = moved < most ? returned.poll() : null) {
+        for (Taken<E> kept = most > 0 ? returned.poll() : null; kept != null; kept = moved < most ? returned.poll() : null) {
             try {
-                target.add(kept);
+                target.add(kept.get());
             } catch (RuntimeException | Error e) {
-                undelivered.addFirst(kept);
+                undelivered.giveBack(List.of(kept));
                 throw e;
             }
             moved++;
@@ -392,10 +385,19 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private int deliver(Claims<E> claims, Collection<? super E> target, int most) {
         List<Taken<E>> taken = claims.taken();
         int delivered = 0;
+        RuntimeException undecodable = null;
         try {
-            while (delivered < taken.size() && delivered < most) {
-                target.add(taken.get(delivered).get());
-                delivered++;
+            for (; delivered < taken.size() && delivered < most; delivered++) {
+                Taken<E> element = taken.get(delivered);
+                if (element.value() != null || shape.isAcknowledged()) {
+                    target.add(element.get());
+                } else if (undecodable == null) {
+                    // The elements behind it are taken too, and the target has room for them.
+                    undecodable = element.failureToDecode();
+                }
+            }
+            if (undecodable != null) {
+                throw undecodable;
             }
             return delivered;
         } finally {
@@ -403,7 +405,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
                 claims.acknowledge(taken.subList(0, delivered));
                 claims.release(taken.subList(delivered, taken.size()));
             } else {
-                keep(taken.subList(delivered, taken.size()));
+                undelivered.giveBack(taken.subList(delivered, taken.size()));
             }
         }
     }
@@ -491,7 +493,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     public Iterator<E> iterator() {
         requireOpen();
         Iterator<E> waiting = store.cursor();
-        return returned.isEmpty() ? waiting : Iterators.concat(returned.iterator(), waiting);
+        return returned.isEmpty() ? waiting : Iterators.concat(Iterators.transform(returned.iterator(), Taken::get), waiting);
     }
 
     /// The elements that wait, and those that consumers have received but not acknowledged, in the order in which they were put. The stream
@@ -530,8 +532,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// Ends this object's use of the queue: the session gives back the leases and unused blocks that it holds for it. The queue stays.
     ///
-    /// It waits up to the timeout for the asynchronous operations. Elements that this object took and could not deliver go to the end of
-    /// the queue, for which it waits as long for room.
+    /// It waits up to the timeout for the asynchronous operations. Elements that this object took and has yet to give back get as long
+    /// again.
     ///
     /// @throws OutcomeUnknownException with the number of the puts that were not finished, or of the elements that are lost
     @Override

@@ -71,8 +71,8 @@ final class QueueAcknowledgedTest {
         assertThat(first.acknowledge()).isFalse();
         assertThat(one.size()).isEqualTo(3);
         assertThat(one.peek()).isEqualTo(1L);
-        received(other, 2);
         received(other, 1);
+        received(other, 2);
         Delivery<Long> third = received(one, 3);
         assertThat(other.receive(true)).isNull();
         third.release();

@@ -89,6 +89,7 @@ final class QueueReplicaState extends TableReplicaState {
         return switch (operation) {
             case Operation.Put(List<byte[]> elements) -> put(elements, now);
             case Operation.Take(int most) -> take(most, now);
+            case Operation.GiveBack(List<NodeAnswer.Element> elements) -> giveBack(elements, now);
             case Operation.Browse(long after, int most) -> browse(waiting, after, most, now);
             case Operation.BrowseAll(long after, int most) -> browse(unacknowledged(), after, most, now);
             case Operation.Count _ -> new NodeAnswer.Value(waitingCount.get());
@@ -110,6 +111,25 @@ final class QueueReplicaState extends TableReplicaState {
             }
             rows.set(key, row);
             addWaiting(nextId++);
+            count++;
+        }
+        return new NodeAnswer.Value(count);
+    }
+
+    /// It skips an id that was never given out, or is in use.
+    private NodeAnswer giveBack(List<NodeAnswer.Element> elements, ApplyContext now) {
+        int count = 0;
+        for (NodeAnswer.Element element : elements) {
+            long id = element.id();
+            if (id >= 0 && id < nextId && !waiting.contains(id) && !claims.containsKey(id)) {
+                byte[] key = Longs.toByteArray(id);
+                byte[] row = Row.of(0, element.bytes());
+                if (!now.reserve(Rows.bytesOf(key, row))) {
+                    return count == 0 ? new NodeAnswer.Full() : new NodeAnswer.Value(count);
+                }
+                rows.set(key, row);
+                addWaiting(id);
+            }
             count++;
         }
         return new NodeAnswer.Value(count);

@@ -197,7 +197,8 @@ public final class ClusterClient {
             NodeAnswer answer = response.answer();
             // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
             if (search.isInDoubt() && response.timeMicros() == 0
-                    && (answer instanceof NodeAnswer.Full || answer instanceof NodeAnswer.Failed || answer.equals(Request.NOT_UPGRADED))) {
+                    && (answer instanceof NodeAnswer.Full || answer instanceof NodeAnswer.Failed || answer.equals(Request.NOT_UPGRADED)
+                            || (answer instanceof NodeAnswer.Invalid && operation instanceof Operation.GiveBack))) {
                 throw search.inDoubt("the leader has refused the retry", null);
             }
             if (!(answer instanceof NodeAnswer.Forgotten)) {

@@ -53,6 +53,14 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
     }
 
     @Override
+    public void giveBack(List<Taken<E>> elements, AtomicInteger published) {
+        boolean _ = calls.onHandle(handle -> handle.call(false, queue -> {
+            queue.giveBack(elements, published);
+            return true;
+        }));
+    }
+
+    @Override
     public Taker<E> taker() {
         return taker(0);
     }
@@ -120,7 +128,7 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
 
     @Override
     public @Nullable E peek() {
-        return calls.call(queue -> queue.path().peek());
+        return calls.call(QueueEngine::peek);
     }
 
     @Override

@@ -18,7 +18,7 @@ import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.LinkedTransferQueue;
 
-/// Says how many elements a collection is sure to take. An element that is taken for good cannot return to the front of its queue.
+/// Says how many elements a collection is sure to take. Giving an element back is slow, and others may overtake it meanwhile.
 public final class DrainTarget {
     private static final Set<Class<?>> UNBOUNDED = Set.of(ArrayList.class, LinkedList.class, ArrayDeque.class, Vector.class, HashSet.class,
             LinkedHashSet.class, CopyOnWriteArrayList.class, CopyOnWriteArraySet.class, ConcurrentLinkedQueue.class,

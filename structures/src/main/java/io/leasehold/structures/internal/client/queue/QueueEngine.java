@@ -12,11 +12,13 @@ import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.queue.called.CalledQueue;
 import io.leasehold.structures.internal.client.queue.onesided.OneSidedQueue;
+import io.leasehold.structures.internal.client.queue.path.QueuePage;
 import io.leasehold.structures.internal.client.queue.path.QueuePath;
 import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.QueueRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.queue.ReturnedRange;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
@@ -156,6 +158,33 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         if (state.shape().isAcknowledged()) {
             state.followSettings(this::readShape);
         }
+        // A node of 0.5.0 or earlier would pass over what this handle has given back.
+        if (state.hasGivenBack()) {
+            state.setGivenBack(false);
+            boolean isLast = oneSided().take(most, waitNanos, harvest);
+            if (!harvest.isEmpty()) {
+                return isLast;
+            }
+        }
         return path.take(most, waitNanos, harvest);
+    }
+
+    /// See [QueueStore#giveBack]. The node has no call for it.
+    void giveBack(List<Taken<E>> elements, AtomicInteger published) {
+        if (published.get() < elements.size()) {
+            oneSided().giveBack(elements, published);
+        }
+    }
+
+    @Nullable E peek() {
+        return (state.hasGivenBack() ? oneSided() : path).peek();
+    }
+
+    /// The slots of the elements that were given back and wait, in their order. A handle that calls takes no lease unless there are some.
+    List<QueuePage.Span> returnedSpans() {
+        MemorySegment root = link.root().read();
+        boolean hasNone = root != null
+                && ReturnedRange.allIn(root.asSlice(QueueShape.RETURNED_AT)).stream().allMatch(ReturnedRange::isVacant);
+        return hasNone ? List.of() : oneSided().returnedSpans();
     }
 }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.queue;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Equality;
@@ -17,11 +18,11 @@ public final class QueueSearch<E> {
     private static final int REPLACEMENT = 0xFFFD;
 
     private final QueueStore<E> store;
-    private final Collection<E> undelivered;
+    private final Collection<Taken<E>> undelivered;
     private final Equality<E> equality;
 
     /// @param undelivered a concurrent collection whose elements come before those in remote memory
-    public QueueSearch(QueueStore<E> store, Collection<E> undelivered, Codec<E> codec) {
+    public QueueSearch(QueueStore<E> store, Collection<Taken<E>> undelivered, Codec<E> codec) {
         this.store = store;
         this.undelivered = undelivered;
         equality = new Equality<>(codec);
@@ -75,7 +76,7 @@ public final class QueueSearch<E> {
     /// Returns whether this call removed any element; one that a consumer took first does not count.
     private boolean remove(Predicate<Stored<E>> filter, long limit) {
         return BulkChange.run(bulk -> {
-            for (E element : List.copyOf(undelivered)) {
+            for (Taken<E> element : List.copyOf(undelivered)) {
                 bulk.note(bulk.count() < limit && filter.test(stored(element)) && undelivered.remove(element));
             }
             QueueStore.Cursor<E> waiting = store.cursor();
@@ -85,7 +86,7 @@ public final class QueueSearch<E> {
         }) > 0;
     }
 
-    private Stored<E> stored(E element) {
-        return Stored.encode(equality.codec(), element);
+    private Stored<E> stored(Taken<E> element) {
+        return Stored.encode(equality.codec(), element.get());
     }
 }

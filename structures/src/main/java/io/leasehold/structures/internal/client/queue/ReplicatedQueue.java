@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.queue;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Lists;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
@@ -128,6 +129,32 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     }
 
     @Override
+    public void giveBack(List<Taken<E>> elements, AtomicInteger published) {
+        int put = 1;
+        while (put > 0 && published.get() < elements.size()) {
+            LogPosition since = elements.get(published.get()).origin().since();
+            List<NodeAnswer.Element> some = Operation.firstBatch(elements.stream().skip(published.get()).limit(Operation.BATCH_MAX)
+                    .takeWhile(element -> element.origin().since().equals(since))
+                    .map(element -> new NodeAnswer.Element(element.origin().rank(), element.encoding(codec))).toList(),
+                    element -> element.bytes().length);
+            put = giveBack(some, since);
+            published.addAndGet(put);
+        }
+    }
+
+    /// Returns how many of the first elements are back.
+    private int giveBack(List<NodeAnswer.Element> some, LogPosition since) {
+        RetryDeadline deadline = client.begin("giving back elements" + what).waiting(false);
+        Response response = client.runSince(since, place, new Operation.GiveBack(some), deadline);
+        if (!response.isRewound() && response.answer() instanceof NodeAnswer.Invalid) {
+            // A member is of 0.5.0 or earlier.
+            response = client.runSince(since, place, new Operation.Put(Lists.transform(some, NodeAnswer.Element::bytes)), deadline);
+        }
+        // A restore from an earlier backup has undone the take.
+        return response.isRewound() ? some.size() : (int) ClusterClient.expect(response.answer(), NodeAnswer.Value.class, deadline).value();
+    }
+
+    @Override
     public Taker<E> taker() {
         IdentityHashMap<Taken<E>, LogClaim> claims = new IdentityHashMap<>();
         return new Taker<>() {
@@ -136,7 +163,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
                 Page page = page("take", new Operation.Take(most), waits);
                 Receipt receipt = new Receipt(page.answer.receipt(), page.position);
                 for (NodeAnswer.Element element : page.answer.elements()) {
-                    Taken<E> taken = decode(element);
+                    Taken<E> taken = decode(element, page.position);
                     claims.put(taken, new LogClaim(receipt, element.id()));
                     harvest.add(taken);
                 }
@@ -157,11 +184,12 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         };
     }
 
-    private Taken<E> decode(NodeAnswer.Element element) {
+    private Taken<E> decode(NodeAnswer.Element element, LogPosition since) {
+        MemorySegment bytes = MemorySegment.ofArray(element.bytes());
         try {
-            return new Taken<>(codec.decode(MemorySegment.ofArray(element.bytes())), null, null);
+            return new Taken<>(codec.decode(bytes), null, null, new Taken.Origin(element.id(), since, bytes));
         } catch (RuntimeException e) {
-            return new Taken<>(null, e, null);
+            return Taken.failed(e, null);
         }
     }
 
@@ -196,7 +224,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
     @Override
     public @Nullable E peek() {
         List<NodeAnswer.Element> first = page("peek", new Operation.Browse(-1, 1), true).answer.elements();
-        return first.isEmpty() ? null : decode(first.getFirst()).get();
+        return first.isEmpty() ? null : decode(first.getFirst(), LogPosition.NONE).get();
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -101,11 +102,13 @@ final class ShortCalls<E> implements QueuePath<E> {
         }
         byte outcome = results.get();
         boolean isLast = outcome == QueueProtocol.EMPTY || outcome == QueueProtocol.TAKEN_LAST;
-        verbs.head().follow(getPlace(results), since, isLast);
+        Segments.Place behind = getPlace(results);
+        verbs.head().follow(behind, since, isLast);
         if (outcome == QueueProtocol.DAMAGED) {
-            harvest.add(new Taken<>(null, new IllegalStateException("element block is damaged"), null));
+            harvest.add(Taken.failed(new IllegalStateException("element block is damaged"), null));
         } else if (outcome != QueueProtocol.EMPTY) {
-            harvest.add(CalledQueue.decode(codec, results, null));
+            long rank = new SegmentLayout(state.shape().slots()).number(behind.segment(), behind.position()) - 1;
+            harvest.add(CalledQueue.decode(codec, results, null, Taken.Origin.at(rank)));
         }
         return isLast;
     }
@@ -140,7 +143,10 @@ final class ShortCalls<E> implements QueuePath<E> {
     public boolean change(ElementPlace place, long to) {
         ByteBuffer results = !isReady(1) ? null : call(CallLink.newRequest(true, 1 + QueueProtocol.PLACE_BYTES + 2 * Long.BYTES)
                 .put(QueueProtocol.CHANGE).putLong(place.segment()).putInt(place.position()).putLong(place.hold()).putLong(to));
-        return results == null ? verbs.change(place, to) : results.get() != 0;
+        if (results == null) {
+            return verbs.change(place, to);
+        }
+        return verbs.head().noteChange(to, results.get() != 0);
     }
 
     @Override

@@ -1,60 +1,68 @@
 package io.leasehold.structures.internal.client.queue;
 
+import com.google.common.collect.Lists;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HandleTimer;
+import io.leasehold.structures.internal.client.queue.path.Taken;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Predicate;
 
-/// Keeps the elements that a handle has taken for good, for a caller that could not be given them. Thread-safe.
+/// Gives the elements that a handle has taken for good, for a caller that could not be given them, back to the head of the queue.
+/// Thread-safe.
 ///
-/// The handle's next callers get them first. What none has fetched after a while goes back to the end of the queue, since the program may
-/// have dropped the handle.
+/// While the node is unreachable or lacks memory, it keeps them for the handle's next callers, and keeps trying.
 public final class Undelivered<E> {
     private static final Logger LOG = System.getLogger(Undelivered.class.getName());
-    private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long PAUSE_MIN_NANOS = 1_000_000;
     private static final long PAUSE_MAX_NANOS = 100_000_000;
 
-    private final Deque<E> elements = new ConcurrentLinkedDeque<>();
+    private final Deque<Taken<E>> elements = new ConcurrentLinkedDeque<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final ReentrantLock puttingBack = new ReentrantLock();
     private final String name;
-    private final Predicate<E> offer;
+    private final QueueStore<E> store;
 
-    /// @param offer adds an element to the queue, unless that is full
-    public Undelivered(String name, Predicate<E> offer) {
+    public Undelivered(String name, QueueStore<E> store) {
         this.name = name;
-        this.offer = offer;
+        this.store = store;
     }
 
-    /// The caller may take any of them.
-    public Deque<E> elements() {
+    /// Those that are not back yet. The caller may take any of them.
+    public Deque<Taken<E>> elements() {
         return elements;
     }
 
-    public void addFirst(E element) {
-        elements.addFirst(element);
-        schedule();
-    }
-
-    public void addLast(E element) {
-        elements.addLast(element);
-        schedule();
+    /// Gives back elements that are out of the queue, in their order. It waits for one attempt, and never throws.
+    ///
+    /// It drops what the codec cannot decode: at the head, that would fail every take for ever.
+    public void giveBack(List<Taken<E>> taken) {
+        if (taken.isEmpty()) {
+            return;
+        }
+        taken.reversed().stream().filter(element -> element.value() != null).forEachOrdered(elements::addFirst);
+        if (putBack()) {
+            schedule();
+        }
     }
 
     private void schedule() {
         if (!elements.isEmpty() && isScheduled.compareAndSet(false, true)) {
-            Future<?> _ = HandleTimer.after(KEEP_NANOS, () -> Threads.waiter("leasehold-put-back").start(() -> {
+            Future<?> _ = HandleTimer.after(RETRY_NANOS, () -> Threads.waiter("leasehold-put-back").start(() -> {
                 boolean mayRetry = putBack();
                 isScheduled.set(false);
                 if (mayRetry) {
@@ -68,26 +76,40 @@ public final class Undelivered<E> {
     private boolean putBack() {
         puttingBack.lock();
         try {
-            for (E element = elements.poll(); element != null; element = elements.poll()) {
-                boolean stays = true;
-                try {
-                    stays = !offer.test(element);
-                    if (stays) {
-                        break;
-                    }
-                } catch (RuntimeException e) {
-                    LOG.log(Level.WARNING, "queue '" + name + "': could not put back an element that was taken and not delivered", e);
-                    stays = !(e instanceof LeaseException failure && failure.effect() == LeaseException.Effect.UNKNOWN);
-                    return !stays || (e instanceof LeaseException failure && failure.isRetryable());
-                } finally {
-                    if (stays) {
-                        elements.addFirst(element);
-                    }
-                }
+            List<Taken<E>> all = new ArrayList<>();
+            for (Taken<E> element = elements.poll(); element != null; element = elements.poll()) {
+                all.add(element);
             }
-            return true;
+            return all.isEmpty() || putBack(all);
         } finally {
             puttingBack.unlock();
+        }
+    }
+
+    private boolean putBack(List<Taken<E>> all) {
+        AtomicInteger published = new AtomicInteger();
+        try {
+            if (store.shape().isAcknowledged()) {
+                // The program has forced the outcome of a future in the instant in which its element was acknowledged.
+                boolean _ = store.put(Lists.transform(all, Taken::get), published, false);
+            } else {
+                store.giveBack(all, published);
+            }
+            return true;
+        } catch (RuntimeException e) {
+            if (e instanceof LeaseException failure && failure.effect() == LeaseException.Effect.UNKNOWN) {
+                // Another attempt could deliver an element twice.
+                int inDoubt = Math.min(all.size() - published.get(), Operation.BATCH_MAX);
+                published.addAndGet(inDoubt);
+                LOG.log(Level.WARNING, "queue '" + name + "': " + inDoubt + " elements that were not delivered may be lost", e);
+                return true;
+            }
+            boolean mayRetry = e instanceof CapacityException || (e instanceof LeaseException failure && failure.isRetryable());
+            LOG.log(mayRetry && isScheduled.get() ? Level.DEBUG : Level.WARNING,
+                    "queue '" + name + "': could not give back elements that were taken and not delivered", e);
+            return mayRetry;
+        } finally {
+            all.subList(published.get(), all.size()).reversed().forEach(elements::addFirst);
         }
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///  64  first     the oldest segment that is not recycled
 /// 128  head      where elements are taken
 /// 192  tail      where elements are put
-/// 256  released  how often elements were given back
+/// 256  released  how often elements were given back; without acknowledged delivery, eight words of ReturnedRange
 /// 320  putting   a producer that asks for its turn, see Turns
 /// 384  taking    a consumer that does
 /// 448  length:8 | name of the codec, up to 60 bytes of UTF-8                    written once
@@ -40,6 +40,7 @@ public record QueueShape(int capacity, int slots, DeliveryMode delivery, long vi
     public static final int HEAD_AT = 128;
     public static final int TAIL_AT = 192;
     public static final int RELEASED_AT = 256;
+    public static final int RETURNED_AT = RELEASED_AT;
     public static final int PUTTING_AT = 320;
     public static final int TAKING_AT = 384;
     static final int CODEC_AT = 448;

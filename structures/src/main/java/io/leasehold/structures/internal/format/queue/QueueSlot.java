@@ -21,7 +21,7 @@ import io.leasehold.structures.internal.memory.Memory;
 /// Consumers change `hold`:
 /// ```
 /// FREE     --take-->    TAKEN      this element and those after it, `count` in all
-/// FREE, MARKED --mark--> MARKED    by who removes it, or one after it, from the middle: see Removal
+/// FREE, MARKED --mark--> MARKED    by who removes it, or one after it, from the middle: see Removal and ReturnedElements
 /// MARKED   --take, remove--> TAKEN 1, this element alone
 /// FREE     --claim-->   CLAIMED    acknowledged delivery only, as all that follows: there is no MARKED
 /// CLAIMED  --renew, claim--> CLAIMED    by its holder; by another, when the holder is silent
@@ -111,6 +111,10 @@ public final class QueueSlot {
 
     public static int holdCount(long hold) {
         return (int) (hold >>> HOLD_COUNT_SHIFT & COUNT_MASK);
+    }
+
+    public static boolean isMarked(long hold) {
+        return state(hold) == MARKED;
     }
 
     /// Whether an element with this word waits for a consumer, unless it was taken with others before it.

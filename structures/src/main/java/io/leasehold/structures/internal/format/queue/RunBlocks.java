@@ -148,7 +148,8 @@ public final class RunBlocks<E> {
             return Stored.read(codec, bytes(index));
         }
 
-        private MemorySegment bytes(int index) {
+        /// The element's encoding, which is no copy.
+        public MemorySegment bytes(int index) {
             int from = index == 0 ? 0 : content.get(LittleEndian.INT, (index - 1L) * Integer.BYTES);
             int to = content.get(LittleEndian.INT, (long) index * Integer.BYTES);
             if (from < 0 || to < from || to > content.byteSize() - (long) count * Integer.BYTES) {

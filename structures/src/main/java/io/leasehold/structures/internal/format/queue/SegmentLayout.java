@@ -77,6 +77,11 @@ public record SegmentLayout(int slots) {
         return (long) distance(fromSegment, toSegment) * slots + to - from;
     }
 
+    /// The number of a slot among all of the queue, which wraps around with the serial.
+    public long number(long segment, int position) {
+        return serial(segment) * slots + position;
+    }
+
     /// Whether consumers that are at `position` have passed half of a segment.
     public boolean isHalfTaken(int position) {
         return position >= slots / 2;

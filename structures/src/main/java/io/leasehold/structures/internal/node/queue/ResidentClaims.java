@@ -80,7 +80,8 @@ final class ResidentClaims {
 
     /// As [#firstKnown], after a search if that is due.
     @Nullable ElementPlace first() {
-        ElementPlace known = firstKnown();
+        // What was released since may go before all that is known.
+        ElementPlace known = rootWord(QueueShape.RELEASED_AT) == released ? firstKnown() : null;
         if (known != null || !isSearchDue()) {
             return known;
         }

@@ -88,6 +88,7 @@ final class ResidentHead {
     }
 
     private boolean tryTakeOne(ElementPlace first, long desired, GrowingBuffer results) {
+        segments.requireNoneReturned(first);
         if (QueueSlot.lengthBytes(first.run()) > SHORT_BYTES_MAX) {
             throw new Declined("the block is too long for a call");
         }
@@ -107,6 +108,7 @@ final class ResidentHead {
     /// Takes elements, and appends the results of `TakeAll`.
     void takeAll(int most, GrowingBuffer results) {
         deliver(most, results, (first, left) -> {
+            segments.requireNoneReturned(first);
             int count = reach(first, left);
             for (int i = 0; i < count; i++) {
                 copier.putBytes(behind(first, i), results);

@@ -31,20 +31,16 @@ final class ResidentLength {
         layout = segments.layout;
     }
 
-    private long numberOf(long segment, int position) {
-        return SegmentLayout.serial(segment) * layout.slots() + position;
-    }
-
     /// Notes that the node has taken elements from `first` on.
     void noteTaken(ElementPlace first, int count) {
-        freeFrom = first.hold() == 0 && freeFrom == numberOf(first.segment(), first.position()) ? freeFrom + count : UNKNOWN;
+        freeFrom = first.hold() == 0 && freeFrom == layout.number(first.segment(), first.position()) ? freeFrom + count : UNKNOWN;
     }
 
     /// The number of slots from the head to the tail as their cursors stand, if all of them were free at one time of the call.
     long between() {
         ResidentSegments.Cursor head = segments.head;
         long slots = layout.between(head.segment, head.position, segments.tail.segment, segments.tail.position);
-        long from = numberOf(head.segment, head.position);
+        long from = layout.number(head.segment, head.position);
         if (isAcknowledged || slots < 0 || (from != freeFrom && (slots > SLOTS_MAX || !areFree(slots))) || !areFree(Math.min(1, slots))) {
             freeFrom = UNKNOWN;
             return UNKNOWN;

@@ -184,6 +184,7 @@ final class ResidentLook {
                 results.room(1).put((byte) (place == null ? 0 : 1));
                 return;
             }
+            segments.requireNoneReturned(place);
             if (tryPut(place, results)) {
                 return;
             }

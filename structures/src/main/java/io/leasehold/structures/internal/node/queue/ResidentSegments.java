@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.events.StructureEvents;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
+import io.leasehold.structures.internal.format.queue.ReturnedRange;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
 import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Memory;
@@ -80,6 +81,15 @@ final class ResidentSegments {
     void requireTurn(int at) {
         if (memory.word(memory.root() + at) != 0) {
             throw new Declined("a client asks for its turn");
+        }
+    }
+
+    /// Elements that were given back go before `first`, and only a client finds them; see `ReturnedElements`.
+    void requireNoneReturned(ElementPlace first) {
+        for (int i = 0; QueueSlot.isMarked(first.hold()) && i < ReturnedRange.WORDS; i++) {
+            if (memory.word(memory.root() + QueueShape.RETURNED_AT + (long) i * Long.BYTES) != 0) {
+                throw new Declined("elements have been given back");
+            }
         }
     }
 

@@ -127,6 +127,11 @@ public sealed interface Operation {
     record Take(int most) implements Operation {
     }
 
+    /// Has elements that were taken for good wait again under their ids, also beyond the capacity: `Value`, how many of the first there was
+    /// memory for. A member of 0.5.0 cannot apply it.
+    record GiveBack(List<NodeAnswer.Element> elements) implements Operation {
+    }
+
     /// Reads the waiting elements whose ids are above `after`: `Elements`.
     record Browse(long after, int most) implements Operation {
     }
@@ -209,6 +214,7 @@ public sealed interface Operation {
             case 31 -> new Invoke(in.bytes());
             case 48 -> new Load(in.i64(), in.bytes());
             case 49 -> new Configure(in.i64(), in.i64(), in.i32());
+            case 56 -> new GiveBack(batch(in, each -> new NodeAnswer.Element(each.i64(), value(each))));
             default -> throw Decoder.unknown("operation", code);
         };
     }
@@ -245,6 +251,7 @@ public sealed interface Operation {
             case FetchAdd add -> out.u8(21).i64(add.offset).i64(add.addend);
             case CompareSwap swap -> out.u8(22).i64(swap.offset).i64(swap.expected).i64(swap.desired);
             case Put put -> out.u8(23).list(put.elements, Encoder::bytes);
+            case GiveBack back -> out.u8(56).list(back.elements, (each, one) -> each.i64(one.id()).bytes(one.bytes()));
             case Take take -> out.u8(24).i32(take.most);
             case Browse browse -> out.u8(25).i64(browse.after).i32(browse.most);
             case BrowseAll browse -> out.u8(30).i64(browse.after).i32(browse.most);

@@ -88,6 +88,12 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     public record Shortage(boolean isOfLocks, int bytes) implements Body {
     }
 
+    /// Asks any node after 0.5.0 which operations it can apply: `Value`, the revision of its log.
+    public record LogRevision() implements Body {
+        /// The first with [Operation.GiveBack].
+        public static final long CURRENT = 1;
+    }
+
     /// Asks any node how it is: `Health`.
     public record Checkup() implements Body {
     }
@@ -149,6 +155,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 8 -> new Types();
             case 9 -> new Checkup();
             case 11 -> new Demands();
+            case 12 -> new LogRevision();
             case 16 -> new Export(in.i64(), in.list(Decoder::i32));
             case 17 -> new Page(in.i64(), in.i64());
             case 18 -> new OnLocks(LockRequest.decode(in));
@@ -178,6 +185,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
+            case LogRevision _ -> out.u8(12);
             case HeapRoom _ -> out.u8(20);
             case MemoryShares _ -> out.u8(24);
             case Shortage shortage -> out.u8(21).bool(shortage.isOfLocks).i32(shortage.bytes);

@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.client.queue.async.QueueEnd.Request;
 import io.leasehold.structures.internal.client.queue.async.Takes.Take;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -80,15 +81,16 @@ public final class QueuePipeline<E> {
     }
 
     public CompletableFuture<@Nullable E> poll(long patienceNanos, boolean waits) {
-        AsyncOperation<@Nullable E> operation =
-                new AsyncOperation<>(Kind.TAKE, 0, patienceNanos, element -> undelivered.addLast(Objects.requireNonNull(element)));
-        issue(new Takes.Poll<>(operation), waits);
+        List<Taken<E>> delivered = new ArrayList<>(1);
+        AsyncOperation<@Nullable E> operation = new AsyncOperation<>(Kind.TAKE, 0, patienceNanos, _ -> undelivered.giveBack(delivered));
+        issue(new Takes.Poll<>(operation, delivered), waits);
         return operation.future();
     }
 
     public CompletableFuture<List<E>> drain(int most, boolean waits) {
-        AsyncOperation<List<E>> operation = new AsyncOperation<>(Kind.TAKE, 0, 0, drained -> drained.forEach(undelivered::addLast));
-        issue(new Takes.Drain<>(operation, most), waits);
+        List<Taken<E>> delivered = new ArrayList<>();
+        AsyncOperation<List<E>> operation = new AsyncOperation<>(Kind.TAKE, 0, 0, _ -> undelivered.giveBack(delivered));
+        issue(new Takes.Drain<>(operation, most, delivered), waits);
         return operation.future();
     }
 

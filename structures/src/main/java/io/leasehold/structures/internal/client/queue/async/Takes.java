@@ -23,7 +23,8 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
         }
     }
 
-    record Poll<E>(AsyncOperation<@Nullable E> operation) implements Take<E> {
+    /// @param delivered the elements of its result, which go back if its future does not take that
+    record Poll<E>(AsyncOperation<@Nullable E> operation, List<Taken<E>> delivered) implements Take<E> {
         @Override
         public void giveUp() {
             operation.succeed(null);
@@ -42,7 +43,7 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
         }
     }
 
-    record Drain<E>(AsyncOperation<List<E>> operation, int most) implements Take<E> {
+    record Drain<E>(AsyncOperation<List<E>> operation, int most, List<Taken<E>> delivered) implements Take<E> {
         @Override
         public void giveUp() {
             operation.succeed(new ArrayList<>());
@@ -77,11 +78,11 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
     private boolean gather(QueueStore.Taker<E> taker, int most, boolean waits, List<Taken<E>> taken) {
         int before = taken.size();
         while (!claims() && taken.size() - before < most) {
-            E kept = undelivered.elements().poll();
+            Taken<E> kept = undelivered.elements().poll();
             if (kept == null) {
                 break;
             }
-            taken.add(new Taken<>(kept, null, null));
+            taken.add(kept);
         }
         if (taken.size() > before) {
             return false;
@@ -106,6 +107,9 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
             // A caller that has forced the outcome of its future will never get the element.
             boolean isWanted = !poll.operation.future().isDone();
             poll.operation.succeed(isWanted ? element.value() : null);
+            if (isWanted) {
+                poll.delivered.add(element);
+            }
             (isWanted ? delivered : left).add(element);
         }
     }
@@ -120,6 +124,7 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
             List<E> drained = taken.stream().limit(Math.max(0, drain.most)).map(Taken::get).collect(Collectors.toList());
             count = drain.operation.future().isDone() ? 0 : drained.size();
             drain.operation.succeed(count == 0 ? new ArrayList<>() : drained);
+            drain.delivered.addAll(taken.subList(0, count));
         } finally {
             settle(taker, taken.subList(0, count), taken.subList(count, taken.size()));
         }
@@ -129,7 +134,7 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
     private void settle(QueueStore.Taker<E> taker, List<Taken<E>> delivered, List<Taken<E>> left) {
         List<Taken<E>> usable = left.stream().filter(element -> element.value() != null).toList();
         if (!claims()) {
-            usable.forEach(element -> undelivered.addLast(element.get()));
+            undelivered.giveBack(usable);
             return;
         }
         try {

@@ -82,11 +82,19 @@ public final class CalledQueue<E> implements QueuePath<E> {
 
     /// Takes the next element out of some results.
     public static <E> Taken<E> decode(Codec<E> codec, ByteBuffer from, @Nullable ElementPlace place) {
+        return decode(codec, from, place, null);
+    }
+
+    /// @param origin `null` unless the element was taken for good
+    public static <E> Taken<E> decode(Codec<E> codec, ByteBuffer from, @Nullable ElementPlace place, Taken.@Nullable Origin origin) {
         int length = StructureCalls.skipBytes(from);
+        byte[] all = StructureCalls.arrayOf(from);
+        int at = from.position() - length;
         try {
-            return new Taken<>(ArrayCodec.decode(codec, StructureCalls.arrayOf(from), from.position() - length, length), null, place);
+            return new Taken<>(ArrayCodec.decode(codec, all, at, length), null, place,
+                    origin == null ? Taken.Origin.NONE : origin.keeping(codec, MemorySegment.ofArray(all).asSlice(at, length)));
         } catch (RuntimeException e) {
-            return new Taken<>(null, e, place);
+            return Taken.failed(e, place);
         }
     }
 
@@ -234,8 +242,9 @@ public final class CalledQueue<E> implements QueuePath<E> {
         boolean claims = state.shape().isAcknowledged();
         long released = claims ? results.getLong() : 0;
         vacancy = !isLast ? Map::of : () -> vacancyAt(segment, position, released);
+        Taken.Origin origin = claims ? null : Taken.Origin.at(layout.number(segment, position) - 1);
         while (results.hasRemaining()) {
-            harvest.add(decode(codec, results, claims ? ElementPlace.get(results) : null));
+            harvest.add(decode(codec, results, claims ? ElementPlace.get(results) : null, origin));
         }
         link.recycle(results);
     }

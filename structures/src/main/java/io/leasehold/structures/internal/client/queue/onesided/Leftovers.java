@@ -32,6 +32,7 @@ final class Leftovers {
     private final ArrayDeque<ElementPlace> due = new ArrayDeque<>();
     private long searchedNanos;
     private long releasedThen;
+    private volatile boolean hasReleased;
 
     /// The slots `[from, to)`, and the segment after theirs, or 0.
     private record Window(int from, int to, long next) {
@@ -49,6 +50,11 @@ final class Leftovers {
         searchedNanos -= segments.shape().visibilityNanos();
     }
 
+    /// Has the next [#pollDue] search, since this client has released an element.
+    void noteRelease() {
+        hasReleased = true;
+    }
+
     /// Elements that may be handed out again, oldest first.
     ///
     /// Costs nothing unless `released` (the word of the root) has changed since the last search or a quarter of the visibility
@@ -61,7 +67,9 @@ final class Leftovers {
         }
         try {
             long now = segments.memory.clock().getAsLong();
-            if (due.isEmpty() && (released != releasedThen || now - searchedNanos >= segments.shape().visibilityNanos() / 4)) {
+            if (hasReleased || released != releasedThen
+                    || (due.isEmpty() && now - searchedNanos >= segments.shape().visibilityNanos() / 4)) {
+                hasReleased = false;
                 search(timeout);
                 releasedThen = released;
                 searchedNanos = now;

@@ -8,10 +8,12 @@ import io.leasehold.structures.internal.client.queue.path.QueueState;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueRoot;
+import io.leasehold.structures.internal.format.queue.ReturnedRange;
 import io.leasehold.structures.internal.format.queue.RunBlocks;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +29,7 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     private final QueueTail tail;
     private final QueueHead<E> head;
     private final QueueScan<E> scan;
+    private final ReturnedElements<E> returned;
 
     public OneSidedQueue(Memory memory, QueueState state, Codec<E> codec, TimeLimit timeout) {
         this(state, new Segments(memory, state), new RunBlocks<>(codec, state.shape().codecId()), timeout);
@@ -39,8 +42,9 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
         this.timeout = timeout;
         room = new Room(segments);
         tail = new QueueTail(segments, room, timeout);
-        head = new QueueHead<>(segments, blocks, timeout);
         scan = new QueueScan<>(segments, blocks, timeout);
+        returned = new ReturnedElements<>(segments, state, blocks, scan);
+        head = new QueueHead<>(segments, blocks, returned, timeout);
     }
 
     /// The same queue on another memory, with the hints of this one.
@@ -66,8 +70,39 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     @Override
     public boolean put(List<E> elements, AtomicInteger published) {
         state.followSettings(() -> QueueRoot.open(segments.memory, "", state.shape(), timeout));
-        Outgoing<E> outgoing = new Outgoing<>(segments.memory, blocks, state.upgrade(),
-                elements.subList(published.get(), elements.size()));
+        return put(new Outgoing<>(segments.memory, blocks, state.upgrade(), elements.subList(published.get(), elements.size()), null),
+                published);
+    }
+
+    /// See `QueueStore.giveBack`.
+    public void giveBack(List<Taken<E>> elements, AtomicInteger published) {
+        List<Taken<E>> left = elements.subList(published.get(), elements.size());
+        List<ReturnedRange> ranges = new ArrayList<>();
+        Outgoing.Returns returns = (segment, position, count) -> {
+            ReturnedRange range = ReturnedRange.of(segment, position, count, left.getFirst().origin().rank());
+            ReturnedRange joined = ranges.isEmpty() ? null : ranges.getLast().joinedWith(range);
+            if (joined != null) {
+                ranges.removeLast();
+            }
+            ranges.add(joined != null ? joined : range);
+        };
+        try {
+            boolean _ = put(new Outgoing<>(segments.memory, new RunBlocks<>(Codec.BYTES, state.shape().codecId()), state.upgrade(),
+                    left.stream().map(element -> element.encoding(blocks.codec())).toList(), returns), published);
+        } finally {
+            if (!ranges.isEmpty()) {
+                returned.tryAnnounce(ranges);
+                state.setGivenBack(true);
+            }
+        }
+    }
+
+    /// The slots of the elements that were given back and wait, in their order.
+    public List<QueuePage.Span> returnedSpans() {
+        return returned.spans();
+    }
+
+    private boolean put(Outgoing<?> outgoing, AtomicInteger published) {
         boolean mayBePut = true;
         try {
             tail.put(outgoing);
@@ -91,7 +126,7 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
 
     @Override
     public boolean change(ElementPlace place, long to) {
-        return scan.change(place, to);
+        return head.noteChange(to, scan.change(place, to));
     }
 
     @Override
@@ -121,7 +156,7 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
 
     @Override
     public @Nullable E peek() {
-        return scan.peek();
+        return scan.peek(returned::first);
     }
 
     @Override

@@ -17,6 +17,7 @@ public final class Outgoing<E> {
     private final RunBlocks<E> blocks;
     private final FormatUpgrade upgrade;
     private final List<? extends E> elements;
+    private final @Nullable Returns returns;
     private int published;
     /// Of the next elements.
     private @Nullable MemorySegment image;
@@ -26,8 +27,15 @@ public final class Outgoing<E> {
     private boolean isWritten;
     private int position;
 
+    /// Learns where elements come to lie that are given back.
+    interface Returns {
+        void published(long segment, int position, int count);
+    }
+
+    /// @param returns `null` for new elements
     /// @throws IllegalArgumentException if one of the first elements cannot be encoded
-    Outgoing(Memory memory, RunBlocks<E> blocks, FormatUpgrade upgrade, List<? extends E> elements) {
+    Outgoing(Memory memory, RunBlocks<E> blocks, FormatUpgrade upgrade, List<? extends E> elements, @Nullable Returns returns) {
+        this.returns = returns;
         this.upgrade = upgrade;
         this.memory = memory;
         this.blocks = blocks;
@@ -100,8 +108,16 @@ public final class Outgoing<E> {
         return elements.size() - published;
     }
 
+    /// Whether the elements had their room before, so that the capacity does not keep them out.
+    boolean areReturned() {
+        return returns != null;
+    }
+
     /// Notes that a slot leads to the block.
-    void publish() {
+    void publish(long segment, int slot) {
+        if (returns != null) {
+            returns.published(segment, slot, count);
+        }
         published += count;
         image = null;
         address = 0;

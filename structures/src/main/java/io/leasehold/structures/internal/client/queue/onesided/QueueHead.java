@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The end of a queue where elements are taken: finds those that are next, and moves on from drained segments. Thread-safe.
@@ -42,6 +43,7 @@ public final class QueueHead<E> {
     private final Segments segments;
     private final Memory memory;
     private final RunBlocks<E> blocks;
+    private final ReturnedElements<E> returned;
     private final Turns turns;
     private final TimeLimit timeout;
     private final ReentrantLock lock = new ReentrantLock();
@@ -71,7 +73,8 @@ public final class QueueHead<E> {
         }
     }
 
-    public QueueHead(Segments segments, RunBlocks<E> blocks, TimeLimit timeout) {
+    QueueHead(Segments segments, RunBlocks<E> blocks, ReturnedElements<E> returned, TimeLimit timeout) {
+        this.returned = returned;
         this.segments = segments;
         this.blocks = blocks;
         this.timeout = timeout;
@@ -149,6 +152,14 @@ public final class QueueHead<E> {
     /// Takes the count of releases that a call has read.
     public void noteReleased(long count) {
         released = count;
+    }
+
+    /// Notes that a claim was to get the word `to`, so that the next take finds what this client has released. Returns `isMade`.
+    public boolean noteChange(long to, boolean isMade) {
+        if (isMade && QueueSlot.state(to) == QueueSlot.RELEASED) {
+            segments.leftovers.noteRelease();
+        }
+        return isMade;
     }
 
     /// One call of [#take].
@@ -239,11 +250,20 @@ public final class QueueHead<E> {
             if (page == null || page.runAt(at.position) < 0) {
                 return isVacant() || look(access);
             }
+            if (QueueSlot.isMarked(page.hold(at.position)) && returned.take(harvest)) {
+                return false;
+            }
+            int from = at.position;
             int to = reach(page);
             SlotPage seen = taking.take(access, page, at.position, to, Math.min(to + sight, segments.slots()));
             see(seen, harvest.isEmpty() ? at.position : to);
             if (harvest.isEmpty()) {
                 race.lose(access);
+                // The winner may have released what it had claimed.
+                if (IntStream.range(from, at.position).anyMatch(i -> QueueSlot.state(seen.hold(i)) == QueueSlot.RELEASED)) {
+                    released = segments.read(access, segments.root(QueueShape.RELEASED_AT));
+                    takeDue();
+                }
             }
             return false;
         }
@@ -278,11 +298,10 @@ public final class QueueHead<E> {
             if (!at.isSure) {
                 budget.lostRace();
             }
-            boolean isEmpty = isVacant();
-            if (isEmpty && cameBack) {
+            if (cameBack) {
                 takeDue();
             }
-            return isEmpty;
+            return isVacant();
         }
 
         /// Goes on to the next segment.

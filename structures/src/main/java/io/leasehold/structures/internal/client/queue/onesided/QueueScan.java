@@ -18,6 +18,8 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Looks at a queue without taking from its ends: `peek`, `size` and iteration; and changes elements wherever they are: removes,
@@ -71,11 +73,11 @@ public final class QueueScan<E> {
         return next == 0 ? null : new Segments.Place(next, 0);
     }
 
-    private interface Look<T> {
+    interface Look<T> {
         T at(Access access, RetryBudget budget);
     }
 
-    private <T> T look(String operation, Look<T> look) {
+    <T> T look(String operation, Look<T> look) {
         RetryBudget budget = budget(operation);
         try (Access access = memory.access()) {
             while (true) {
@@ -135,12 +137,17 @@ public final class QueueScan<E> {
     }
 
     /// The first element that waits, `null` if the queue was empty at some time during the call. Three round trips.
-    public @Nullable E peek() {
+    ///
+    /// @param returned finds an element that goes before a marked one
+    @Nullable E peek(Function<Access, @Nullable ElementPlace> returned) {
         return look("peeking", (access, budget) -> {
             while (true) {
                 ElementPlace place = first(access, budget);
                 if (place == null) {
                     return null;
+                }
+                if (QueueSlot.isMarked(place.hold())) {
+                    place = Objects.requireNonNullElse(returned.apply(access), place);
                 }
                 List<QueuePage.Waiting<E>> found = elements(access, List.of(place), false);
                 if (!found.isEmpty()) {
@@ -151,7 +158,7 @@ public final class QueueScan<E> {
         });
     }
 
-    private @Nullable ElementPlace first(Access access, RetryBudget budget) {
+    @Nullable ElementPlace first(Access access, RetryBudget budget) {
         for (Segments.Place at = begin(access); at != null;) {
             SlotPage page = page(access, at);
             int first = page.waiting(at.position()).nextSetBit(0);

@@ -132,7 +132,7 @@ public final class QueueTail {
             turns.give(access);
             boolean isFull = at.position >= segments.slots();
             int most = Math.min(elements.left(), segments.slots() - (isFull ? 0 : at.position));
-            most = room.find(access, at.segment, at.position, most);
+            most = elements.areReturned() ? most : room.find(access, at.segment, at.position, most);
             if (most == 0) {
                 return false;
             }
@@ -158,14 +158,14 @@ public final class QueueTail {
                     throw e;
                 }
                 if (isKnown ? access.previous(swap) == 0 : fillAgain(access, (OutcomeUnknownException) e)) {
-                    elements.publish();
+                    elements.publish(at.segment, at.position);
                 }
                 throw new StaleAccess("a doorbell broke off, and what it did was found out", e);
             }
             long before = access.previous(swap);
             if (before == 0) {
+                elements.publish(at.segment, at.position);
                 at = at.at(at.position + elements.count());
-                elements.publish();
                 access.next();
                 return;
             }
@@ -269,7 +269,7 @@ public final class QueueTail {
                 access.next();
                 if (linked == pointer) {
                     mayBeLinked = true;
-                    elements.publish();
+                    elements.publish(pointer, 0);
                 }
                 return linked;
             } catch (OutcomeUnknownException e) {
@@ -279,7 +279,7 @@ public final class QueueTail {
                     return (next == 0 ? append(access, pointer) : next) == pointer;
                 });
                 if (mayBeLinked) {
-                    elements.publish();
+                    elements.publish(pointer, 0);
                 }
                 throw new StaleAccess("a doorbell broke off, and what it did was found out", e);
             } finally {

@@ -4,6 +4,7 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
@@ -17,6 +18,7 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Takes adjacent elements with one doorbell: READs of their blocks, a CAS of the first one's slot, and a READ of the slots behind
@@ -133,7 +135,7 @@ final class Taking<E> {
         return new SlotPage(segment, start, end, access.data(slots));
     }
 
-    private static int readBlock(Access access, long segment, long run) {
+    static int readBlock(Access access, long segment, long run) {
         return access.read(HeapKind.DATA, SegmentLayout.addressOfBlock(segment, run), QueueSlot.lengthBytes(run));
     }
 
@@ -192,7 +194,8 @@ final class Taking<E> {
                     isAnyMade = true;
                     block = block == null ? open(blocks, access, source.read, source.run) : block;
                     harvest.add(block.element(i - source.at,
-                            claims ? new ElementPlace(segment, i, desired[i - from], source.at, source.run) : null));
+                            claims ? new ElementPlace(segment, i, desired[i - from], source.at, source.run) : null,
+                            layout.number(segment, i)));
                 }
             }
             if (block != null && !claims && QueueSlot.isHeavy(source.run) && from <= source.at && behind <= to) {
@@ -203,25 +206,27 @@ final class Taking<E> {
     }
 
     /// The elements of a block, or why they cannot be read.
-    private record Opened<E>(RunBlocks<E>.@Nullable Elements elements, @Nullable RuntimeException failure) {
-        Taken<E> element(int index, @Nullable ElementPlace place) {
+    record Opened<E>(Codec<E> codec, RunBlocks<E>.@Nullable Elements elements, @Nullable RuntimeException failure) {
+        /// @param place `null` unless the element is only claimed
+        Taken<E> element(int index, @Nullable ElementPlace place, long rank) {
             if (elements == null) {
-                return new Taken<>(null, failure, place);
+                return Taken.failed(Objects.requireNonNull(failure), place);
             }
             try {
-                return new Taken<>(elements.get(index), null, place);
+                return new Taken<>(elements.get(index), null, place,
+                        place != null ? Taken.Origin.NONE : Taken.Origin.at(rank).keeping(codec, elements.bytes(index)));
             } catch (RuntimeException e) {
-                return new Taken<>(null, e, place);
+                return Taken.failed(e, place);
             }
         }
     }
 
     /// The elements of a run whose block was read at `position`.
-    private static <E> Opened<E> open(RunBlocks<E> blocks, Access access, int position, long run) {
+    static <E> Opened<E> open(RunBlocks<E> blocks, Access access, int position, long run) {
         try {
-            return new Opened<>(blocks.open(access.data(position), QueueSlot.runCount(run)), null);
+            return new Opened<>(blocks.codec(), blocks.open(access.data(position), QueueSlot.runCount(run)), null);
         } catch (IllegalStateException e) {
-            return new Opened<>(null, e);
+            return new Opened<>(blocks.codec(), null, e);
         }
     }
 
@@ -236,7 +241,7 @@ final class Taking<E> {
                         int swap = access.compareAndSwap(layout.hold(place.segment(), place.position()), place.hold(), claim);
                         access.execute();
                         if (access.previous(swap) == place.hold() || access.previous(swap) == claim) {
-                            harvest.add(open(blocks, access, read, place.run()).element(place.index(), place.heldBy(claim)));
+                            harvest.add(open(blocks, access, read, place.run()).element(place.index(), place.heldBy(claim), 0));
                         }
                     }
                     return;

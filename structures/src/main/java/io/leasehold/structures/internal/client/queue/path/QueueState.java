@@ -20,6 +20,7 @@ public final class QueueState {
     private volatile QueueShape shape;
     private volatile long readNanos;
     private volatile boolean hadElement;
+    private volatile boolean hasGivenBack;
     /// Threads may lose each other's updates.
     private int takesSinceEmpty;
 
@@ -51,6 +52,15 @@ public final class QueueState {
             shape = stored.get();
             readNanos = nowNanos;
         }
+    }
+
+    /// Whether this handle has just given an element back, or taken such a one, so that more may wait.
+    public boolean hasGivenBack() {
+        return hasGivenBack;
+    }
+
+    public void setGivenBack(boolean mayWait) {
+        hasGivenBack = mayWait;
     }
 
     /// Whether the last attempt to take has got an element.

@@ -1,6 +1,11 @@
 package io.leasehold.structures.internal.client.queue.path;
 
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +14,38 @@ import org.jspecify.annotations.Nullable;
 /// @param value the element, unless it could not be decoded
 /// @param failure why it could not
 /// @param place where it is, and held by whom, if it is in the queue still; `null` if it was taken
-public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @Nullable ElementPlace place) {
+/// @param origin what it takes to give it back, if it was taken
+public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @Nullable ElementPlace place, Origin origin) {
+    /// Where an element has stood in its queue.
+    ///
+    /// @param rank is lower for an element that stood before another. In a replicated queue it is the element's id.
+    /// @param since the position of a replicated queue's log at the take
+    /// @param bytes the stored encoding, unless the codec is sure to make the same again
+    public record Origin(long rank, LogPosition since, @Nullable MemorySegment bytes) {
+        /// For an element that cannot be given back, or is only claimed.
+        public static final Origin NONE = at(0);
+
+        public static Origin at(long rank) {
+            return new Origin(rank, LogPosition.NONE, null);
+        }
+
+        /// Keeps a copy of `stored` if the codec may drop something when it decodes, such as the components of a later release.
+        public Origin keeping(Codec<?> codec, MemorySegment stored) {
+            boolean isLossless = codec.equals(Codec.BYTES) || codec.equals(Codec.UTF_8) || codec.equals(Codec.LONG)
+                    || codec.equals(Codec.INT);
+            return isLossless ? this : new Origin(rank, since, MemorySegment.ofArray(stored.toArray(ValueLayout.JAVA_BYTE)));
+        }
+    }
+
+    public static <E> Taken<E> failed(RuntimeException failure, @Nullable ElementPlace place) {
+        return new Taken<>(null, failure, place, Origin.NONE);
+    }
+
+    /// The bytes with which it goes back.
+    public byte[] encoding(Codec<E> codec) {
+        return origin.bytes != null ? origin.bytes.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.view(codec, get());
+    }
+
     /// The element.
     public E get() {
         if (value == null) {
