@@ -1,8 +1,10 @@
 package io.leasehold.structures.internal.client.handle;
 
+import io.leasehold.structures.internal.memory.Census;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the operations of a structure on one [Memory].
 ///
@@ -14,6 +16,11 @@ public interface Engine<E extends Engine<E>> {
     /// Returns the structure's part in one sweep. The default suits a structure without blocks.
     default Sweeper sweeper() {
         return (_, _) -> { };
+    }
+
+    /// Returns the means to recount the structure; `null` unless a dead client can leave its stored size wrong.
+    default @Nullable Census census() {
+        return null;
     }
 
     /// Removes what has expired, for an operation that lacks memory. It stops after about `limit`, and returns whether it found anything.

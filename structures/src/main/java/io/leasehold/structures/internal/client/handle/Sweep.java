@@ -32,6 +32,7 @@ final class Sweep<E extends Engine<E>> {
     private final BooleanSupplier isCancelled;
     private final List<HeapSweep> parts = new ArrayList<>();
     private List<RemoteHeap> heaps = List.of();
+    private boolean hasCompleted;
 
     Sweep(AttachmentFactory origin, E template, Duration timeout, BooleanSupplier isCancelled) {
         this.origin = origin;
@@ -43,7 +44,8 @@ final class Sweep<E extends Engine<E>> {
     /// Returns `false` if another client is sweeping.
     ///
     /// @param isUrgent see [RemoteHeap#sweep]
-    boolean run(boolean isUrgent) {
+    /// @param isForced whether to sweep even if that can free nothing
+    boolean run(boolean isUrgent, boolean isForced) {
         try {
             LiveBlocks live = new LiveBlocks();
             // The sweeper may write, so it closes its memory before it waits for the writers again.
@@ -56,7 +58,7 @@ final class Sweep<E extends Engine<E>> {
                     return false;
                 }
                 RangeSet<Long> sparse = sparseChunks();
-                if (!sweeper.prepare() && sparse.isEmpty() && parts.stream().noneMatch(HeapSweep::hasGarbage)) {
+                if (!sweeper.prepare() && sparse.isEmpty() && !hadGarbage() && !isForced) {
                     parts.forEach(HeapSweep::skip);
                     return true;
                 }
@@ -65,10 +67,21 @@ final class Sweep<E extends Engine<E>> {
             }
             awaitWriters();
             complete(live);
+            hasCompleted = true;
             return true;
         } finally {
             parts.forEach(HeapSweep::close);
         }
+    }
+
+    /// Whether a writer had ended uncleanly when it began.
+    boolean hadGarbage() {
+        return parts.stream().anyMatch(HeapSweep::hasGarbage);
+    }
+
+    /// Whether it has run to its end, so that all changes have ended that were in flight when it began.
+    boolean hasCompleted() {
+        return hasCompleted;
     }
 
     private boolean begin(HeapMemory memory, boolean isUrgent) {

@@ -4,6 +4,8 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.memory.Census;
+import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Rejections;
 import java.time.Duration;
@@ -28,6 +30,7 @@ final class Sweeps<E extends Engine<E>> {
     private final String name;
     private final AttachmentFactory origin;
     private final Duration timeout;
+    private final Recounts recounts;
     private final Runnable onNotice = this::startInBackground;
     private final AtomicBoolean isStarted = new AtomicBoolean();
     private final ReentrantLock sweeping = new ReentrantLock();
@@ -40,6 +43,7 @@ final class Sweeps<E extends Engine<E>> {
         this.name = name;
         this.origin = origin;
         this.timeout = timeout;
+        recounts = new Recounts(name, origin, this::censusOn, this::outlastWriters);
         notBeforeNanos = origin.pacing.clock().getAsLong();
         relievedNanos = notBeforeNanos - RELIEF_PAUSE_NANOS;
     }
@@ -50,6 +54,7 @@ final class Sweeps<E extends Engine<E>> {
 
     void close() {
         engines = null;
+        recounts.close();
     }
 
     /// Always the same object, since sessions hold it weakly.
@@ -97,6 +102,26 @@ final class Sweeps<E extends Engine<E>> {
         }
     }
 
+    private @Nullable Census censusOn(Memory memory) {
+        Supplier<E> latest = engines;
+        return latest == null ? null : latest.get().on(memory).census();
+    }
+
+    /// Sweeps, and returns whether all changes have ended that were in flight before.
+    private boolean outlastWriters() {
+        sweeping.lock();
+        try {
+            Supplier<E> latest = engines;
+            if (latest == null) {
+                return false;
+            }
+            Sweep<E> sweep = new Sweep<>(origin, latest.get(), timeout, () -> engines == null);
+            return sweep.run(false, true) && sweep.hasCompleted();
+        } finally {
+            sweeping.unlock();
+        }
+    }
+
     /// Returns `false` if another client is sweeping.
     private boolean sweep(boolean isUrgent) {
         Supplier<E> latest = engines;
@@ -104,7 +129,13 @@ final class Sweeps<E extends Engine<E>> {
             return true;
         }
         try {
-            return new Sweep<>(origin, latest.get(), timeout, () -> engines == null).run(isUrgent);
+            E engine = latest.get();
+            Sweep<E> sweep = new Sweep<>(origin, engine, timeout, () -> engines == null);
+            boolean hasRun = sweep.run(isUrgent, false);
+            if (sweep.hasCompleted() && sweep.hadGarbage() && engine.census() != null) {
+                recounts.demand();
+            }
+            return hasRun;
         } catch (LeaseException | StaleAccess | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "the sweep of '" + name + "' failed; a later one does its work", e);
             boolean isLasting = Rejections.isOfPolicy(e) || e instanceof NodeRestartedException;

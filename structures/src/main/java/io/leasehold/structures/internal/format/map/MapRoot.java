@@ -25,7 +25,7 @@ import java.util.Map;
 ///       64 | length:4 | name of the key codec                                  |
 ///      128 | length:4 | name of the value codec                                |
 ///      192 | cursor         | due            | MapTraits:40           | events |
-///      256 | 16 counters, 64 bytes apart          (fetch-and-add only)         |
+///      256 | 16 counters, 64 bytes apart          (atomics only)               |
 ///     1280 | depth of the directory                                            |
 ///     1344 | entries: depth:8 | 0:14 | block:42,  8 bytes × 2^room              |
 ///          +-------------------------------------------------------------------+

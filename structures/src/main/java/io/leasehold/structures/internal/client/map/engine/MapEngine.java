@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.client.map.called.CalledMap;
 import io.leasehold.structures.internal.client.map.called.MapCalls;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.mapped.MappedReads;
+import io.leasehold.structures.internal.client.map.onesided.MapCensus;
 import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.onesided.MapSweeper;
 import io.leasehold.structures.internal.client.map.resize.Resizer;
@@ -25,6 +26,7 @@ import io.leasehold.structures.internal.format.map.MapPlan;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.map.NewMap;
+import io.leasehold.structures.internal.memory.Census;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
@@ -239,5 +241,11 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     @Override
     public Sweeper sweeper() {
         return new MapSweeper(context, resizer());
+    }
+
+    /// Only the node changes the entries of a managed map, and no client's death interrupts that.
+    @Override
+    public @Nullable Census census() {
+        return isManaged() ? null : new MapCensus(context);
     }
 }

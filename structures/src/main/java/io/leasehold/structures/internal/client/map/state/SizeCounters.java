@@ -8,14 +8,16 @@ import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /// The number of entries, kept in counters on lines of their own, so that insertions of different keys seldom meet at one word.
 ///
 /// A change is added behind the compare-and-swap that decides an insertion or removal, with the same doorbell: it costs no round
 /// trip. If the compare-and-swap then turns out to have failed, the operation takes the change back with its next doorbell. A
-/// client that dies in between leaves the number wrong by one. Each node of a cluster has counters of its own, for the subtables
-/// there; only their sum means something.
+/// client that dies in between leaves the number wrong by one until a recount (`Recounts`). Each node of a cluster has counters of its
+/// own, for the subtables there; only their sum means something.
 public final class SizeCounters {
     private static final int ATTEMPTS_MAX = 16;
 
@@ -85,6 +87,19 @@ public final class SizeCounters {
 
     /// Reads the number: one round trip.
     long sum(Access access) {
+        return words(access).stream().mapToLong(Long::longValue).sum();
+    }
+
+    /// Changes the first of the [#words] if it is as expected, and returns whether it was.
+    public boolean swapFirst(Access access, long expected, long desired) {
+        access.next();
+        int swap = access.compareAndSwap(root.counterAddress(0), expected, desired);
+        access.execute();
+        return access.previous(swap) == expected;
+    }
+
+    /// Reads all counters: one round trip.
+    public List<Long> words(Access access) {
         access.next();
         long[] roots = memory.roots();
         int[] positions = new int[roots.length];
@@ -93,12 +108,12 @@ public final class SizeCounters {
             positions[i] = access.read(HeapKind.INDEX, MapRoot.counterAddress(roots[i], 0), MapRoot.COUNTERS * MapRoot.COUNTER_BYTES);
         }
         access.execute();
-        long sum = 0;
+        List<Long> words = new ArrayList<>(roots.length * MapRoot.COUNTERS);
         for (int position : positions) {
             for (int i = 0; i < MapRoot.COUNTERS; i++) {
-                sum += access.data(position).get(LittleEndian.WORD, (long) i * MapRoot.COUNTER_BYTES);
+                words.add(access.data(position).get(LittleEndian.WORD, (long) i * MapRoot.COUNTER_BYTES));
             }
         }
-        return sum;
+        return words;
     }
 }
