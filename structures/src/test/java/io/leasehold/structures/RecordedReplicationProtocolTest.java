@@ -140,6 +140,13 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
     }
 
     @Test
+    void givingElementsBackHasTheRecordedBytes() {
+        assertThat(new Request(6, 7, new Request.LogRevision()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "0c");
+        assertThat(hex(new Operation.GiveBack(List.of(new NodeAnswer.Element(2, new byte[] {9})))::encode))
+                .isEqualTo("38" + "00000001" + "0000000000000002" + "0000000109");
+    }
+
+    @Test
     void changesOfSettingsAndTheAdditionsForJobsHaveTheRecordedBytes() {
         String one = "0000000000000001";
         String two = "0000000000000002";
