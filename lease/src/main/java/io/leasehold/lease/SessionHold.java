@@ -3,7 +3,9 @@ package io.leasehold.lease;
 import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.rdma.internal.shared.InternalApi;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps a cluster's session connected to one node past the [idle timeout][Cluster#setIdleTimeout]. Thread-safe.
 /// @hidden
@@ -12,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class SessionHold implements AutoCloseable {
     private final ResumableSession.Hold hold;
     private final AtomicBoolean isClosed = new AtomicBoolean();
+    private volatile @Nullable Runnable weakRelease;
 
     SessionHold(ResumableSession.Hold hold) {
         this.hold = hold;
@@ -22,11 +25,17 @@ public final class SessionHold implements AutoCloseable {
         return hold.core();
     }
 
+    /// Has the hold end also when the garbage collector finds it unused, and returns it. Its creator calls this once, before it shares it.
+    public SessionHold whileReachable() {
+        weakRelease = hold.core().resumable().closeAfter(this, hold);
+        return this;
+    }
+
     /// Lets the connection go idle again. Closing twice is harmless.
     @Override
     public void close() {
         if (isClosed.compareAndSet(false, true)) {
-            hold.close();
+            Objects.requireNonNullElse(weakRelease, (Runnable) hold::close).run();
         }
     }
 }

@@ -2,13 +2,21 @@ package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.client.control.SessionActivity;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /// What a program sees as one session at one node: a series of sessions in one epoch, of which all but the last ended as idle. Thread-safe.
 public final class ResumableSession {
     private final SessionLife life;
     private final SessionActivity activity = new SessionActivity();
+    /// The holds that end with their owners. A cleaner's thread would keep them, and the library's classes, after the session is closed.
+    private final Map<Reference<?>, Hold> owned = new ConcurrentHashMap<>();
+    private final ReferenceQueue<Object> dropped = new ReferenceQueue<>();
     /// Only [SessionLife] changes it.
     volatile SessionCore current;
 
@@ -53,6 +61,28 @@ public final class ResumableSession {
                 return new Hold(core);
             }
             life.resume(core);
+        }
+    }
+
+    /// Takes charge of a hold, and closes it when `owner` has been garbage collected or the result is run, whichever comes first.
+    public Runnable closeAfter(Object owner, Hold hold) {
+        closeDropped();
+        Reference<Object> reference = new WeakReference<>(owner, dropped);
+        owned.put(reference, hold);
+        return () -> closeOwned(reference);
+    }
+
+    /// Closes the holds whose owners are gone.
+    void closeDropped() {
+        for (Reference<?> reference = dropped.poll(); reference != null; reference = dropped.poll()) {
+            closeOwned(reference);
+        }
+    }
+
+    private void closeOwned(Reference<?> reference) {
+        Hold hold = owned.remove(reference);
+        if (hold != null) {
+            hold.close();
         }
     }
 

@@ -211,6 +211,7 @@ public final class SessionLife {
 
     /// Ends the session if it is idle, and closes it in the background. It does not wait.
     void releaseIfIdle() {
+        latest.closeDropped();
         SessionCore core = latest.current();
         if (core.state().isOpen() && core.state().holdings().endIfIdle(core::hasLeasesOrBatches)) {
             Threads.upkeep("leasehold-idle").start(() -> change(core::close));
@@ -414,7 +415,7 @@ public final class SessionLife {
         }
     }
 
-    private boolean isClosed() {
+    boolean isClosed() {
         return closed.getCount() == 0;
     }
 

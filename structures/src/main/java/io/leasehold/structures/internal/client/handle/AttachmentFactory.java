@@ -1,10 +1,8 @@
 package io.leasehold.structures.internal.client.handle;
 
-import com.google.common.base.Suppliers;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionHold;
-import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.memory.HeapEvents;
 import io.leasehold.structures.internal.client.memory.HeapMemory;
@@ -12,17 +10,13 @@ import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.retry.Pacing;
-import java.lang.ref.Cleaner;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Creates the memories of a handle's attachments, for one structure and the session through which the program opened it. Thread-safe.
 public final class AttachmentFactory {
-    private static final Supplier<Cleaner> CLEANER = Suppliers.memoize(Cleaner::create);
-
     final Pacing pacing;
     private final Session session;
     private final RemoteHeap heap;
@@ -52,7 +46,7 @@ public final class AttachmentFactory {
     /// @throws NodeUnavailableException if the root's node is being reconnected, or has restarted
     HeapMemory attach(HeapEvents events) {
         Session now = session.successor(Duration.ZERO);
-        holdAtRoot(heap.in(now).keepConnected());
+        holdAtRoot(heap.in(now).keepConnected().whileReachable());
         return attach(now, protection, events);
     }
 
@@ -64,13 +58,6 @@ public final class AttachmentFactory {
     /// Lets the session at the root's node go idle, until the next [#attach].
     void release() {
         holdAtRoot(null);
-    }
-
-    /// Runs [#release] when `handle` has been garbage collected. Only a cluster's session can go idle, so other sessions need no cleaner.
-    void releaseAfter(Object handle) {
-        if (session.isOfCluster() || ReservedNames.ownerOf(heap.name()).isPresent()) {
-            CLEANER.get().register(handle, this::release);
-        }
     }
 
     private void holdAtRoot(@Nullable SessionHold next) {

@@ -77,7 +77,6 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
         });
         current.noteUse();
         sweeps.start(() -> current.engine);
-        origin.releaseAfter(this);
     }
 
     /// Returns a handle that uses `memory` until it is closed, and never retries.
