@@ -36,6 +36,8 @@ public final class SimulationJvm {
                 "-Djdk.trackAllThreads=false",
                 // The order in which sets of objects without a hash code are gone through must not depend on what was before.
                 "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2",
+                // The code under test may catch the error and then fail in any way, for which its seed would get the blame.
+                "-XX:+ExitOnOutOfMemoryError",
                 "-Xmx1g", "-Xlog:cds=off", "-Xlog:cds+dynamic=off").options(options).arguments(arguments).builder().inheritIO();
     }
 

@@ -20,6 +20,8 @@ import picocli.CommandLine.ParseResult;
 public final class SimulateMain {
     private static final long SEEDS = 1_000;
     private static final int CLIENTS = 4;
+    /// The exit code of `-XX:+ExitOnOutOfMemoryError`.
+    private static final int OUT_OF_MEMORY = 3;
     private static final long PROGRESS_NANOS = 1_000_000_000;
     private static final List<String> SCENARIO_OPTIONS = List.of("--scenario", "--seeds", "--from", "--plant", "--faults", "--twice");
 
@@ -53,7 +55,8 @@ public final class SimulateMain {
     private SimulateMain() {
     }
 
-    /// Exits with 0 if all went well, 1 if a seed failed (or a planted fault was not found), 2 if the arguments mean nothing.
+    /// Exits with 0 if all went well, 1 if a seed failed (or a planted fault was not found), 2 if the arguments mean nothing, and
+    /// 3 if the heap was full.
     public static void main(String[] arguments) throws IOException, InterruptedException {
         SimulateMain simulate = new SimulateMain();
         try {
@@ -73,7 +76,11 @@ public final class SimulateMain {
         Path directory = Files.createTempDirectory("leasehold-simulation");
         try {
             List<String> options = nodes > 0 ? ScaleRun.jvmOptions(nodes * clients) : List.of();
-            return SimulationJvm.of(directory, SimulateMain.class, List.of(arguments), options).start().waitFor();
+            int exitCode = SimulationJvm.of(directory, SimulateMain.class, List.of(arguments), options).start().waitFor();
+            if (exitCode == OUT_OF_MEMORY) {
+                System.err.println("leasehold simulate: the simulator has run out of heap, so no seed has failed; go on with --from");
+            }
+            return exitCode;
         } finally {
             Files.deleteIfExists(directory.resolve(SimulationJvm.AGENT));
             Files.delete(directory);

@@ -23,9 +23,12 @@ final class SimulationTest {
     private Path directory;
 
     private String simulate(int exitCode, String... arguments) throws IOException, InterruptedException {
+        return outputOf(SimulationJvm.of(directory, SimulateMain.class, List.of(arguments)), exitCode);
+    }
+
+    private String outputOf(ProcessBuilder jvm, int exitCode) throws IOException, InterruptedException {
         Path output = directory.resolve("output");
-        Process process = SimulationJvm.of(directory, SimulateMain.class, List.of(arguments)).redirectErrorStream(true)
-                .redirectOutput(output.toFile()).start();
+        Process process = jvm.redirectErrorStream(true).redirectOutput(output.toFile()).start();
         boolean hasEnded = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         process.destroyForcibly();
         String text = Files.readString(output);
@@ -42,6 +45,17 @@ final class SimulationTest {
     @Test
     void aSeedGoesTheSameWayTwice() throws Exception {
         assertThat(simulate(0, "--twice", "--seeds", Integer.toString(REPEATED_SEEDS))).contains(REPEATED_SEEDS + " seeds passed");
+    }
+
+    @Test
+    void aFullHeapIsBlamedOnNoSeed() throws Exception {
+        assertThat(outputOf(SimulationJvm.of(directory, SimulateMain.class, List.of("--seeds", "100"), List.of("-Xmx10m")), 3))
+                .contains("OutOfMemoryError").doesNotContain("fails after");
+    }
+
+    @Test
+    void nothingKeepsASimulationInWhichAClientWasKilled() throws Exception {
+        assertThat(outputOf(SimulationJvm.of(directory, KilledClientMain.class, List.of()), 0)).contains("collected: true");
     }
 
     @Test
