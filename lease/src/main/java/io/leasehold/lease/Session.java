@@ -170,6 +170,13 @@ public final class Session implements AutoCloseable {
         return nodes.only("isOpen").resumable().isOpen();
     }
 
+    /// Whether the program has closed it. Unlike a session that has only ended, it then has no [#successor].
+    /// @hidden
+    @InternalApi
+    public boolean isClosed() {
+        return nodes.isClosed();
+    }
+
     /// Returns a session that works in place of this one: this one's connection while it is open, and afterwards a new one. All callers
     /// share it, it closes with the session that the program connected, and closing it does nothing. Maps and queues use it by themselves.
     ///

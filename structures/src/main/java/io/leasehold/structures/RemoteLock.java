@@ -70,7 +70,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
     private final boolean isShared;
     private final boolean endsWithThread;
     /// The threads of this handle wait here, so that one of them at most asks the node.
-    private final ThreadTurn local = new ThreadTurn(this::noteAbandoned);
+    private final ThreadTurn local = new ThreadTurn(this::noteAbandoned, this::isInUse);
     private volatile @Nullable Hold hold;
     /// Keeps what the session has learned of a durable cluster between acquisitions.
     private volatile Optional<ClusterLocks> cluster = Optional.empty();
@@ -299,6 +299,11 @@ public final class RemoteLock implements Lock, RemoteStructure {
         if (current != null) {
             current.lose();
         }
+    }
+
+    /// A lazy client connects when it is asked for its session, which it has done if there is a hold.
+    private boolean isInUse() {
+        return !isClosed && (hold == null || !opener.session().isClosed());
     }
 
     private void noteAbandoned(Thread thread) {

@@ -18,8 +18,8 @@ public final class NativeMemory {
     static final int CACHE_LINE_BYTES = 64;
     /// All of it. A constant, so that the compiler folds its bounds and its (everlasting) scope away.
     static final MemorySegment ALL = all();
-    /// Some thread that is none of the user's; it never runs.
-    private static final Thread STRANGER = Threads.daemon("leasehold-stranger").unstarted(() -> { });
+    /// Some thread that is none of the user's; it never runs, and must not keep the class loader of the first user.
+    private static final Thread STRANGER = Threads.daemon("leasehold-stranger").inheritInheritableThreadLocals(false).unstarted(() -> { });
     private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
     private static final VarHandle HALF_WORD = ValueLayout.JAVA_INT.varHandle();
     private static final int WORD_BYTES = Long.BYTES;

@@ -369,6 +369,11 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     }
 
     @Override
+    public boolean isClosed() {
+        return closed;
+    }
+
+    @Override
     public List<Integer> numbers() {
         return members.numbers();
     }

@@ -63,6 +63,11 @@ final class ClusterSuccessor implements SessionNodes {
         return origin.successor(timeoutNanos);
     }
 
+    @Override
+    public boolean isClosed() {
+        return origin.isClosed();
+    }
+
     /// The program's own session closes its successors.
     @Override
     public void close() {

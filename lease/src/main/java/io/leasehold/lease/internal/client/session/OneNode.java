@@ -48,6 +48,11 @@ public record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     }
 
     @Override
+    public boolean isClosed() {
+        return core.life().isClosed();
+    }
+
+    @Override
     public void close() {
         if (owned) {
             core.life().close();

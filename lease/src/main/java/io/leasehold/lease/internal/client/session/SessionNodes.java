@@ -37,6 +37,8 @@ public sealed interface SessionNodes extends AutoCloseable permits OneNode, Clus
     /// The same nodes, each with a session that is open; see [Session#successor].
     SessionNodes successor(long timeoutNanos);
 
+    boolean isClosed();
+
     @Override
     void close();
 }

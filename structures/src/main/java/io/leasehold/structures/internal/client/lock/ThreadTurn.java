@@ -6,6 +6,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +18,15 @@ public final class ThreadTurn {
     private final Semaphore free = new Semaphore(1, true);
     private final AtomicBoolean isWatched = new AtomicBoolean();
     private final Consumer<Thread> onAbandoned;
+    private final BooleanSupplier isInUse;
     private volatile @Nullable Thread owner;
     /// Only the owner uses it.
     private int depth;
 
     /// @param onAbandoned gets an owner that has ended, once, and may block. The turn lasts until somebody [passes][#pass] it on.
-    public ThreadTurn(Consumer<Thread> onAbandoned) {
+    /// @param isInUse must not block. The watch ends with it, since an owner may outlive the application, whose classes a timer keeps.
+    public ThreadTurn(Consumer<Thread> onAbandoned, BooleanSupplier isInUse) {
+        this.isInUse = isInUse;
         this.onAbandoned = onAbandoned;
     }
 
@@ -94,7 +98,7 @@ public final class ThreadTurn {
             // A thread may have left its turn and ended since `owner` was read.
             if (watched != null && !watched.isAlive() && watched.equals(owner)) {
                 Threads.upkeep("leasehold-lock-abandoned").start(() -> onAbandoned.accept(watched));
-            } else if (owner != null && isWatched.compareAndSet(false, true)) {
+            } else if (owner != null && isInUse.getAsBoolean() && isWatched.compareAndSet(false, true)) {
                 watchLater();
             }
         });

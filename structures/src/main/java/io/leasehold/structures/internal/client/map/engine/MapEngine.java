@@ -53,7 +53,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     /// A handle that calls hardly ever needs it, and then does not even load its classes.
     private final Supplier<OneSided<K, V>> oneSided;
     private final MapPath<K, V> path;
-    private final @Nullable MappedReads<K, V> mapped;
+    /// A closed engine lets go of it. The JDK's cleaner keeps the library's classes for as long as anything refers to a mapping.
+    private volatile @Nullable MappedReads<K, V> mapped;
 
     private record OneSided<K, V>(Resizer resizer, MapPath<K, V> path) {
         static <K, V> OneSided<K, V> of(MapContext<K, V> context) {
@@ -127,7 +128,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
 
     /// Gets a view now, and returns why reads are not all mapped, or `null`.
     public @Nullable String obstacleToMapping() {
-        String obstacle = mapped != null ? mapped.obstacle()
+        MappedReads<K, V> reads = mapped;
+        String obstacle = reads != null ? reads.obstacle()
                 : "mapped reads need AccessPath.AUTOMATIC, Protection.STRUCTURE, no near cache, and in a cluster a partitioned map";
         return obstacle == null ? null : (link.isChosen() ? "by calls: " : "by one-sided verbs: ") + obstacle;
     }
@@ -235,6 +237,7 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
 
     @Override
     public void close() {
+        mapped = null;
         link.close();
     }
 

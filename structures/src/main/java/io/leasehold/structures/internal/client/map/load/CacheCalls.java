@@ -160,12 +160,16 @@ final class CacheCalls<K, V> {
     }
 
     /// Makes calls whose callers have their values whatever becomes of them.
-    void tell(List<KeyCall> calls) {
+    ///
+    /// @return false if the handle or its session is closed
+    boolean tell(List<KeyCall> calls) {
         try {
             tryAll(calls, (_, _) -> { }, (_, failure) -> LOG.log(Level.DEBUG, "the claim of a loader may lapse", failure));
         } catch (LeaseException | IllegalStateException | IllegalArgumentException e) {
             LOG.log(Level.DEBUG, "the claims of a loader may lapse", e);
+            return !(e instanceof IllegalStateException);
         }
+        return true;
     }
 
     private Map<Integer, Queue<Integer>> byPartition(List<KeyCall> calls) {

@@ -11,7 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/// Renews the claims of a handle's loaders together, for as long as there are any. Thread-safe.
+/// Renews the claims of a handle's loaders together, for as long as there are any and it is open. Thread-safe.
 final class Renewer {
     private final CacheCalls<?, ?> calls;
     /// The loads that have claims, each with a test of whether its claim should still be renewed.
@@ -44,11 +44,11 @@ final class Renewer {
     private void renew() {
         try {
             claimed.values().removeIf(isWanted -> !isWanted.getAsBoolean());
-            boolean _ = RenewalMark.run(() -> {
-                calls.tell(claimed.keySet().stream()
-                        .map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array())).toList());
-                return true;
-            });
+            boolean isOpen = RenewalMark.run(() -> calls.tell(claimed.keySet().stream()
+                    .map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array())).toList()));
+            if (!isOpen) {
+                claimed.clear();
+            }
         } finally {
             isScheduled.set(false);
             schedule();
