@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 public final class EngineHeapLock {
     /// Limits the engine's wait for extents. That wait blocks the calls of other clients, whereas a declined call waits alone.
     private static final Duration SUPPLY_WAIT = Duration.ofMillis(250);
+    /// An allocation can make a cache give up a chunk, and that recalls the new extent before the engine has seen it.
+    private static final int SUPPLY_ATTEMPTS = 3;
     private static final long EXTENT_BYTES_MAX = 1 << 20;
     private static final int EXTENT_PART = 256;
     /// Most requests end sooner than a thread parks and wakes.
@@ -173,18 +176,25 @@ public final class EngineHeapLock {
     /// See [io.leasehold.lease.internal.resident.ResidentMemory#tryReserve].
     public boolean tryReserve(HeapKind kind, int lengthBytes) {
         long bytes = NodeMemory.roundUp(lengthBytes);
-        if (has(kind, bytes)) {
-            return true;
+        boolean mayGetMore = true;
+        for (int attempt = 0; attempt < SUPPLY_ATTEMPTS && mayGetMore; attempt++) {
+            if (has(kind, bytes)) {
+                return true;
+            }
+            mayGetMore = replenish(kind, bytes);
         }
-        replenish(kind, bytes);
         return has(kind, bytes);
     }
 
     /// Asks the control thread for extents, and leaves the gate to it meanwhile.
-    private void replenish(HeapKind kind, long bytes) {
+    ///
+    /// @return whether it has supplied any in time
+    private boolean replenish(HeapKind kind, long bytes) {
         Guest caller = requireGuest();
+        blocks.retireWarmFor(kind, bytes);
         long preferredBytes = blocks.nextExtentBytes();
         CountDownLatch supplied = new CountDownLatch(1);
+        AtomicBoolean hasAny = new AtomicBoolean();
         gate.unlock();
         try {
             controlThread.execute(() -> {
@@ -192,6 +202,7 @@ public final class EngineHeapLock {
                     collect();
                     List<Span> extents = caller.supply(kind, bytes, preferredBytes);
                     excluding(() -> blocks.addExtents(kind, extents));
+                    hasAny.set(!extents.isEmpty());
                 }
                 supplied.countDown();
             });
@@ -201,6 +212,7 @@ public final class EngineHeapLock {
             takeGate();
         }
         requireGuest();
+        return hasAny.get();
     }
 
     void pause() {

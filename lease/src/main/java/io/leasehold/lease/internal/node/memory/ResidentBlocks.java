@@ -112,6 +112,16 @@ final class ResidentBlocks {
         warmBytes += bytes;
     }
 
+    /// Retires the warm blocks that the heap may need for a block that none of them fits. It can cut a long one up, and join short ones.
+    void retireWarmFor(HeapKind kind, long bytes) {
+        if (kind == HeapKind.DATA) {
+            warmLong.moveAllTo(retired);
+            if (bytes / GRANULE > WARM_GRANULES_MAX) {
+                retireWarm();
+            }
+        }
+    }
+
     private void retireWarm() {
         for (RangeStack same : warm) {
             if (same != null) {
