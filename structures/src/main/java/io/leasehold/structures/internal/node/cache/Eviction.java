@@ -2,11 +2,13 @@ package io.leasehold.structures.internal.node.cache;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Policy.CacheEntry;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.memory.Memory;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -23,6 +25,8 @@ final class Eviction {
 
     /// A lower bound is reached in steps of so many entries, since the cache serves nobody meanwhile.
     private static final int SHRINK_STEP = 1024;
+    /// A long entry is evicted only when it has been the coldest against shorter ones of this part of its length.
+    private static final int RIVALS_PART = 16;
 
     private MapTraits traits;
     private final Charge charge;
@@ -45,12 +49,15 @@ final class Eviction {
         /// When it expires unless it is read. After a change of the settings, its block may name a later time.
         long expiry;
         boolean wasRead;
+        /// How many bytes of shorter entries may still be evicted in its place.
+        private int graceBytes;
         /// Whether it is evicted when its timer fires.
         boolean isDoomed;
 
         Tracked(int blockBytes, long writtenNanos, long deadline, long expiry) {
             this.writtenNanos = writtenNanos;
             bytes = (int) Memory.align(blockBytes);
+            graceBytes = bytes / RIVALS_PART;
             this.deadline = deadline;
             this.expiry = expiry;
         }
@@ -188,14 +195,23 @@ final class Eviction {
     }
 
     /// Makes one more entry a victim, if there is one.
+    ///
+    /// Caffeine compares a new entry with only the oldest one, which stays the oldest if it wins. One short entry that was once popular, or
+    /// shares the counters of a popular one, would thus evict each long entry that comes, while any number of cold ones wait behind it.
     void chooseColdest() {
         if (weight() < maximum / 2) {
             fitMaximum();
         }
-        entries.policy().eviction().orElseThrow().coldest(1).forEach((hash, entry) -> {
-            entries.invalidate(hash);
-            choose(hash, entry);
-        });
+        List<CacheEntry<Long, Tracked>> coldest = entries.policy().eviction().orElseThrow().coldest(order -> order.limit(2).toList());
+        if (!coldest.isEmpty()) {
+            Tracked first = coldest.getFirst().getValue();
+            int rivalBytes = coldest.getLast().getValue().bytes;
+            boolean isSpared = rivalBytes <= first.graceBytes;
+            first.graceBytes -= isSpared ? rivalBytes : 0;
+            CacheEntry<Long, Tracked> victim = isSpared ? coldest.getLast() : coldest.getFirst();
+            entries.invalidate(victim.getKey());
+            choose(victim.getKey(), victim.getValue());
+        }
         settle();
     }
 
