@@ -141,7 +141,7 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
 
     @Test
     void givingElementsBackHasTheRecordedBytes() {
-        assertThat(new Request(6, 7, new Request.LogRevision()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "0c");
+        assertThat(new Request(6, 7, new Request.LogRevision()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "0C");
         assertThat(hex(new Operation.GiveBack(List.of(new NodeAnswer.Element(2, new byte[] {9})))::encode))
                 .isEqualTo("38" + "00000001" + "0000000000000002" + "0000000109");
     }

@@ -48,14 +48,12 @@ final class SimulationTest {
     }
 
     @Test
-    @Tag("system")
     void aFullHeapIsBlamedOnNoSeed() throws Exception {
         assertThat(outputOf(SimulationJvm.of(directory, SimulateMain.class, List.of("--seeds", "100"), List.of("-Xmx10m")), 3))
                 .contains("OutOfMemoryError").doesNotContain("fails after");
     }
 
     @Test
-    @Tag("system")
     void nothingKeepsASimulationInWhichAClientWasKilled() throws Exception {
         assertThat(outputOf(SimulationJvm.of(directory, KilledClientMain.class, List.of()), 0)).contains("collected: true");
     }
