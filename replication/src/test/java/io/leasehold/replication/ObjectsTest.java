@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Streams;
+import com.google.common.io.Files;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
@@ -29,6 +31,7 @@ import io.leasehold.structures.Members;
 import io.leasehold.structures.ObjectBuilder;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.structures.ReplicatedObject;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
@@ -56,6 +59,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -244,6 +248,64 @@ final class ObjectsTest {
             assertThatThrownBy(() -> ledger.apply(MIX)).isInstanceOf(LeaseException.class).hasMessageContaining("StackOverflowError");
             cluster.restartAll();
             assertThat(patient.apply(READ)).isEqualTo(31 * 31 + 1);
+        }
+    }
+
+    /// Writes 48 MiB, and waits until a node keeps less than half of that. Ratis deletes whole segments, and only after a snapshot.
+    private static void assertDiskIsBounded(TestCluster cluster, int node, Consumer<byte[]> write) {
+        IntStream.range(0, 96).forEach(_ -> write.accept(new byte[512 << 10]));
+        File group = GroupFiles.of(cluster.node(node).directory(), GROUP).toFile();
+        Await.until(LONG, "the log is cut", () -> {
+            write.accept(new byte[64 << 10]);
+            return Streams.stream(Files.fileTraverser().breadthFirst(group)).mapToLong(File::length).sum() < 24 << 20;
+        });
+    }
+
+    @Tag("system")
+    @Test
+    void aGroupWhoseReplicasHaveAllSuspendedAnObjectKeepsItsDiskBounded_andLosesNothing() {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, byte[]> filler = client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open();
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicas(1).open();
+            ledger.apply(MIX);
+            assertDiskIsBounded(cluster, 0, value -> filler.set(0, value));
+            ledger.apply(MIX);
+            Ledger.OVERFLOWS_LEFT.set(1);
+            assertThatThrownBy(() -> client.object("ledger", LEDGER).timeout(Duration.ofSeconds(2)).open().apply(Step.of(Verb.OVERFLOW, 0)))
+                    .isInstanceOf(OutcomeUnknownException.class);
+
+            assertDiskIsBounded(cluster, 0, value -> filler.set(0, value));
+            cluster.stop(0);
+            startWithoutLedger(cluster, 0);
+            assertDiskIsBounded(cluster, 0, value -> filler.set(0, value));
+
+            cluster.restartAll();
+            assertThat(ledger.apply(READ)).isEqualTo(31 * 31 * 32 + 1);
+        }
+    }
+
+    @Tag("system")
+    @Test
+    void aFollowerThatHasSuspendedABusyObjectKeepsItsDiskBounded_andLosesNothing() {
+        try (TestCluster cluster = TestCluster.durable(root, 2).startAll()) {
+            Leasehold client = cluster.connect();
+            ReplicatedObject<Step, Long> ledger = client.object("ledger", LEDGER).timeout(LONG).replicasOn(0, 1).open();
+            ReplicatedObject<byte[], Long> sum = client.object("sum", new LengthSum()).timeout(LONG).replicasOn(0, 1).open();
+            ledger.apply(MIX);
+            cluster.stop(1);
+            startWithoutLedger(cluster, 1);
+
+            assertDiskIsBounded(cluster, 1, sum::apply);
+
+            long total = sum.apply(new byte[1]);
+            cluster.stop(1);
+            cluster.start(1);
+            Replicas.awaitInSync(client, GROUP, 0, 1);
+            client.members().remove(0);
+            assertThat(cluster.node(0).whenEnded()).succeedsWithin(LONG);
+            assertThat(sum.apply(new byte[1])).isEqualTo(total + 1);
+            assertThat(ledger.apply(READ)).isOne();
         }
     }
 

@@ -64,6 +64,9 @@ final class RaftRpcHandler {
         if (!lost().areKnown()) {
             throw new IOException("this node may have been put back in time, and waits to hear from all members");
         }
+        if (call.method() == Transport.LEND) {
+            return CompletableFuture.completedFuture(SnapshotLoan.lend(replica.snapshots().getLatestSnapshot(), call.message()));
+        }
         CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
             case Transport.APPEND -> append(Transport.limitCommit(AppendEntriesRequestProto.parseFrom(call.message())));

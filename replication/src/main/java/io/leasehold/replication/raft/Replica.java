@@ -29,7 +29,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -40,6 +39,7 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -327,15 +327,13 @@ public final class Replica extends BaseStateMachine {
     }
 
     /// Starts to write a snapshot in the background if one is due.
-    ///
-    /// @param purge deletes the log up to an index
-    void snapshotIfDue(LongConsumer purge) {
+    void snapshotIfDue(RaftLog log, SnapshotLoan loan) {
         GroupStateMachine seen = machine;
         if (seen != null && snapshots().isDue(seen) && lock.tryLock()) {
             try {
                 GroupStateMachine now = machine;
                 if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue(now))) {
-                    snapshots().start(now, getLastAppliedTermIndex(), purge);
+                    snapshots().start(now, getLastAppliedTermIndex(), log, loan);
                 }
             } finally {
                 lock.unlock();

@@ -10,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.server.DivisionInfo;
@@ -20,7 +19,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 
 /// Holds the parts of a replica that runs. Thread-safe.
 record RunningReplica(int group, RaftServer.Division division, Proposer proposer, RaftRpcHandler inbox, Scrubber scrubber,
-        SnapshotTransfers transfers, FastElection vacancy) {
+        SnapshotTransfers transfers, FastElection vacancy, SnapshotLoan loan) {
     /// @param root of the data directory
     /// @param hasForgotten whether this node has deleted an earlier replica of the group
     static RunningReplica start(int group, RaftServer.Division division, Path root, boolean hasForgotten, Peers peers, GroupContext node) {
@@ -29,7 +28,8 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
         Scrubber scrubber = new Scrubber(GroupFiles.of(root, group), replica.promises().watermark(), replica.snapshots());
         proposer.start();
         return new RunningReplica(group, division, proposer, new RaftRpcHandler(group, division, replica, hasForgotten, node), scrubber,
-                new SnapshotTransfers(group, scrubber, node.clock()), new FastElection(group, division, peers, node));
+                new SnapshotTransfers(group, scrubber, node.clock()), new FastElection(group, division, peers, node),
+                new SnapshotLoan(group, division, peers, node.timeouts().append()));
     }
 
     Replica replica() {
@@ -102,16 +102,13 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
             proposer.tick();
             proposer.expireLocks();
         }
-        replica().snapshotIfDue(index -> {
-            CompletableFuture<Long> _ = division.getRaftLog().purge(index);
-        });
+        replica().snapshotIfDue(division.getRaftLog(), loan);
     }
 
-    /// Whether the snapshot that a new member would get is as recent as [RaftRpcHandler] may demand; otherwise it has one written. A
-    /// replica with a suspended object cannot write one, and must still be able to replace a member.
+    /// Whether the snapshot that a new member would get is as recent as [RaftRpcHandler] may demand; otherwise it has one written.
     boolean prepareAdmission(long nowNanos) {
         long members = division.getRaftConf().getLogEntryIndex();
-        return !(replica().contents() instanceof Structures structures) || structures.hasSuspendedObject()
+        return !(replica().contents() instanceof Structures)
                 || (division.getInfo().getLastAppliedIndex() >= members && replica().snapshots().cover(members, nowNanos));
     }
 

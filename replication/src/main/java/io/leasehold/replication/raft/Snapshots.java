@@ -8,6 +8,7 @@ import io.leasehold.replication.disk.SnapshotFile;
 import io.leasehold.replication.disk.StoredSnapshot;
 import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.Image;
+import io.leasehold.replication.state.Structures;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
@@ -20,12 +21,12 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.function.LongConsumer;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
@@ -228,7 +229,8 @@ final class Snapshots implements StateMachineStorage {
     }
 
     boolean isDue(GroupStateMachine machine) {
-        return !isWriting() && (isWanted || schedule.excessBytes(machine.sizeBytes()) >= 0);
+        return !isWriting() && (isWanted || schedule.excessBytes(machine.sizeBytes()) >= 0
+                || (machine.contents() instanceof Structures structures && structures.hasManyNotes()));
     }
 
     /// Whether it cannot wait for the end of a long command, whose pieces it would have to write too.
@@ -236,19 +238,28 @@ final class Snapshots implements StateMachineStorage {
         return isWanted || schedule.excessBytes(machine.sizeBytes()) >= OVERDUE_BYTES;
     }
 
-    /// Writes a snapshot in the background.
-    ///
-    /// @param purge deletes the log up to an index
-    void start(GroupStateMachine machine, TermIndex position, LongConsumer purge) {
-        Image image = machine.capture();
+    /// Writes a snapshot in the background, and deletes the log that it replaces.
+    void start(GroupStateMachine machine, TermIndex position, RaftLog log, SnapshotLoan loan) {
+        StoredPast past = new StoredPast(latest, log, position.getIndex(), () -> isClosed);
+        Image image = machine.capture(past);
+        boolean borrows = machine.contents() instanceof Structures structures && structures.hasSuspendedObject();
         schedule.noteCapture(machine.sizeBytes());
         boolean wasWanted = isWanted;
         isWanted = false;
         writer = Threads.daemon("leasehold-snapshot").start(() -> {
             try {
-                write(image);
-                if (publish(position, StoredSnapshot.digestOf(draft))) {
-                    purge.accept(schedule.purgeIndex(position.getIndex()));
+                Optional<SnapshotLoan.Label> copy;
+                try {
+                    copy = borrows ? loan.borrow(past.snapshotIndex(), draft, () -> isClosed) : Optional.empty();
+                    if (copy.isEmpty()) {
+                        write(image);
+                    }
+                } finally {
+                    image.release();
+                }
+                SnapshotLoan.Label made = copy.isPresent() ? copy.get() : new SnapshotLoan.Label(position, StoredSnapshot.digestOf(draft));
+                if (publish(made.position(), made.digest())) {
+                    CompletableFuture<Long> _ = log.purge(schedule.purgeIndex(made.position().getIndex()));
                 }
             } catch (CancellationException _) {
                 schedule.noteCancellation();
@@ -264,16 +275,12 @@ final class Snapshots implements StateMachineStorage {
     }
 
     private void write(Image image) throws IOException {
-        try {
-            SnapshotFile.write(draft, records -> image.writeTo(record -> {
-                if (isClosed) {
-                    throw new CancellationException("the replica is closing");
-                }
-                records.accept(record);
-            }));
-        } finally {
-            image.release();
-        }
+        SnapshotFile.write(draft, records -> image.writeTo(record -> {
+            if (isClosed) {
+                throw new CancellationException("the replica is closing");
+            }
+            records.accept(record);
+        }));
     }
 
     /// Puts the draft in place, unless one that is as good is there or has come from the leader.

@@ -48,6 +48,7 @@ public final class Transport implements RaftServerRpc {
     static final int HEARTBEATS = 6;
     static final int CALL_OUT = 7;
     static final int INTRODUCE = 8;
+    static final int LEND = 9;
     /// The last piece of a snapshot waits for the sync of all.
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
 

@@ -11,6 +11,8 @@ final class ApplyContext {
     final boolean hasTermId;
     /// The length of the answers so far, without those of objects.
     long answerBytes;
+    /// Counts the items of the entry, and then its objects, alike whatever their outcomes.
+    int step;
 
     /// The time of the entry before.
     private final long earlierMicros;

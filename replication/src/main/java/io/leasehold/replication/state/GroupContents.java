@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /// Represents what a group holds. Only the applier uses these methods.
-public abstract sealed class GroupContents permits CatalogueState, Structures {
+public abstract sealed class GroupContents permits BacklogWriter, CatalogueState, Structures {
     /// Begins an entry.
     void advance(ApplyContext now) {
     }
@@ -38,6 +38,11 @@ public abstract sealed class GroupContents permits CatalogueState, Structures {
     abstract long bookkeepingBytes();
 
     abstract Image capture();
+
+    /// As [#capture()], but with the backlogs of suspended objects, for which that fails.
+    Image capture(GroupPast past) {
+        return capture();
+    }
 
     /// Reads the records of an image into contents that are empty.
     abstract void load(Supplier<byte[]> records);

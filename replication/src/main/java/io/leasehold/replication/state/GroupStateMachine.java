@@ -110,6 +110,7 @@ public final class GroupStateMachine {
         List<NodeAnswer> answers = new ArrayList<>(entry.items().size());
         Map<Integer, SequencedMap<Integer, Command>> invocations = new TreeMap<>();
         for (Entry.Item item : entry.items()) {
+            now.step++;
             answers.add(switch (item) {
                 case Entry.Run(Command command) when command.operation() instanceof Operation.OnObject -> {
                     invocations.computeIfAbsent(command.slot(), _ -> new LinkedHashMap<>()).put(answers.size(), command);
@@ -132,6 +133,7 @@ public final class GroupStateMachine {
         // An object gets all its commands at once, so that those which commute can run in parallel.
         long objectBytes = 0;
         for (Map.Entry<Integer, SequencedMap<Integer, Command>> invocation : invocations.entrySet()) {
+            now.step++;
             Iterator<NodeAnswer> results = contents.invoke(invocation.getKey(), List.copyOf(invocation.getValue().values()), now)
                     .iterator();
             for (int position : invocation.getValue().keySet()) {
@@ -202,15 +204,24 @@ public final class GroupStateMachine {
         return !pieces.isEmpty();
     }
 
-    /// The state after the last entry. The caller must release it.
+    /// The state after the last entry, which fails if an object is suspended. The caller must release it.
     public Image capture() {
+        return imageWith(contents.capture());
+    }
+
+    /// The state after the last entry, where `past` stands in for suspended objects. The caller must release it.
+    public Image capture(GroupPast past) {
+        return imageWith(contents.capture(past));
+    }
+
+    private Image imageWith(Image ofContents) {
         Encoder header = new Encoder().i64(timeMicros).list(pieces, (out, piece) -> out.bytes(piece.joined()));
         header.i32(authorityMillis == 0 ? Entry.Authorise.USUAL_MILLIS : authorityMillis);
         // A member of 0.3.0 must be able to load it as long as it can read the log.
         if (!history.isEmpty()) {
             history.encode(header);
         }
-        return Image.concat(List.of(records -> records.accept(header.toBytes()), kept.capture(), contents.capture()));
+        return Image.concat(List.of(records -> records.accept(header.toBytes()), kept.capture(), ofContents));
     }
 
     /// Captures the structures in some slots for a dump, while no other image of the group exists. The caller must release it.
@@ -229,7 +240,11 @@ public final class GroupStateMachine {
             }
             return begun;
         }));
-        kept.load(records.get(), records);
+        if (contents instanceof BacklogWriter) {
+            ResponseCache.copyRecords(records.get(), records, _ -> { });
+        } else {
+            kept.load(records.get(), records);
+        }
         contents.load(records);
         recount();
     }

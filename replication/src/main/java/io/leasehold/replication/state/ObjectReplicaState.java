@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Holds an object of a user's type, a sorted map or a work queue.
 ///
-/// A replica that cannot run it *suspends* it: it drops the state, skips the object's commands and lets no snapshot of the group succeed.
-/// The disk thus keeps all that a restart needs. The group's other structures go on, because nothing that they see depends on an object:
-/// it keeps its own answers, and takes none of an entry's room.
+/// A replica that cannot run it *suspends* it: it drops the state and skips the object's commands. Snapshots then hold its
+/// [ObjectBacklog], which is all that a restart needs. The group's other structures go on, because nothing that they see depends on an
+/// object: it keeps its own answers, and takes none of an entry's room.
 public final class ObjectReplicaState extends ReplicaState {
     private static final System.Logger LOG = System.getLogger(ObjectReplicaState.class.getName());
     /// So many commands run before the object looks at their answers and its room again. Those of a user's type need more to run in
@@ -102,8 +102,8 @@ public final class ObjectReplicaState extends ReplicaState {
         suspension = cause == null ? reason : reason + ": " + Instance.describe(cause);
         // A node ends when it logs an OutOfMemoryError, and one operation must not end all replicas at each replay.
         LOG.log(Level.ERROR, "this node suspends the " + spec().kind().noun() + " '" + spec().name() + "', because " + suspension
-                + ". Its state stays on the disk, and the log of its group grows until you mend the cause and restart the node, or destroy"
-                + " the object", cause instanceof OutOfMemoryError ? null : cause);
+                + ". Its state stays on the disk until you mend the cause and restart the node, or destroy the object",
+                cause instanceof OutOfMemoryError ? null : cause);
     }
 
     /// Runs the commands of one entry, each once, with the outcome that they would have in the order of the log.
@@ -401,7 +401,11 @@ public final class ObjectReplicaState extends ReplicaState {
 
     @Override
     void load(Supplier<byte[]> records) {
-        byte[] header = records.get();
+        load(records.get(), records);
+    }
+
+    void load(byte[] first, Supplier<byte[]> records) {
+        byte[] header = first;
         if (header.length == 0) {
             Stream.generate(records).takeWhile(piece -> piece.length > 0).forEach(this::addLoaded);
             header = records.get();
@@ -410,7 +414,9 @@ public final class ObjectReplicaState extends ReplicaState {
         AtomicLong readBytes = new AtomicLong();
         Chunks chunks = new Chunks(() -> {
             byte[] chunk = records.get();
-            tables.requireHeap(HEAP_BYTES_PER_BYTE * readBytes.addAndGet(chunk.length));
+            if (instance != null) {
+                tables.requireHeap(HEAP_BYTES_PER_BYTE * readBytes.addAndGet(chunk.length));
+            }
             return chunk;
         });
         Instance<?, ?, ?> empty = instance;
@@ -424,6 +430,57 @@ public final class ObjectReplicaState extends ReplicaState {
         long unread = chunks.skipRest();
         if (empty != null && (failure != null || unread > 0)) {
             suspend(failure != null ? "restoring it failed" : "its type has left " + unread + " bytes of its snapshot unread", failure);
+        }
+    }
+
+    /// Passes on the records that [#load] would read, or those of an [ObjectBacklog].
+    static void copyRecords(byte[] first, Supplier<byte[]> records, Consumer<byte[]> out) {
+        byte[] header = first;
+        if (first.length == 0) {
+            out.accept(first);
+            copyThroughEmpty(records, out);
+            header = records.get();
+        }
+        ResponseCache.copyRecords(header, records, out);
+        copyThroughEmpty(records, out);
+    }
+
+    private static void copyThroughEmpty(Supplier<byte[]> records, Consumer<byte[]> out) {
+        byte[] record;
+        do {
+            record = records.get();
+            out.accept(record);
+        } while (record.length > 0);
+    }
+
+    /// Loads the state of an [ObjectBacklog], and takes its steps. They may suspend the object again.
+    void loadBacklog(Supplier<byte[]> records) {
+        byte[] record = records.get();
+        if (ObjectBacklog.isState(record)) {
+            load(ObjectBacklog.unwrapState(record), () -> ObjectBacklog.unwrapState(records.get()));
+            record = records.get();
+        }
+        for (; record.length > 0; record = records.get()) {
+            repeat(ObjectBacklog.decode(record));
+        }
+        flush();
+    }
+
+    private void repeat(ObjectBacklog.Step step) {
+        switch (step) {
+            case ObjectBacklog.Commands(long index, long timeMicros, boolean hasTermId, long roomBytes, List<Command> commands) -> {
+                List<NodeAnswer> _ = invoke(commands, new ApplyContext(index, timeMicros, timeMicros, hasTermId, roomBytes));
+            }
+            case ObjectBacklog.Settings settings -> {
+                origin = new Entry.Attach(origin.slot(), settings.spec(), origin.seed());
+                followSettings(new ApplyContext(0, 0, 0, false, 0));
+            }
+            case ObjectBacklog.Spare(long timeMicros) -> forgetSpare(timeMicros);
+            case ObjectBacklog.Tick(long timeMicros, boolean hasTermId, boolean isCatchUp) -> {
+                do {
+                    expire(new ApplyContext(0, timeMicros, timeMicros, hasTermId, 0));
+                } while (isCatchUp && stateDueMicros() <= timeMicros);
+            }
         }
     }
 

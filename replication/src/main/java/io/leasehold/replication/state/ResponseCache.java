@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -204,6 +205,18 @@ final class ResponseCache {
             });
         }
         flush();
+    }
+
+    /// Passes on the records that [#load] would read.
+    static void copyRecords(byte[] header, Supplier<byte[]> records, Consumer<byte[]> out) {
+        out.accept(header);
+        int count = Decoder.read(header, in -> {
+            long _ = in.i64();
+            return in.i32();
+        });
+        for (int i = 0; i < count; i++) {
+            out.accept(records.get());
+        }
     }
 
     void close() {

@@ -10,11 +10,15 @@ import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +29,9 @@ public final class Structures extends GroupContents {
     private static final long EMPTY_BYTES = 64 << 10;
     /// What it takes of the Java heap, with the handle of its table.
     private static final long STRUCTURE_HEAP_BYTES = 24 << 10;
+    /// So many notes take about 4 MB of the Java heap, and make a snapshot due.
+    private static final int NOTES_MAX = 1 << 16;
+    private static final NodeAnswer FULL = new NodeAnswer.Full();
 
     private final Tables tables;
     private final ObjectHost host;
@@ -32,6 +39,10 @@ public final class Structures extends GroupContents {
     private final Map<Integer, ReplicaState> bySlot = new ConcurrentSkipListMap<>();
     private final RangeSet<Integer> dropped = TreeRangeSet.create();
     private final Set<ReplicaState> touched = new LinkedHashSet<>();
+    /// For the entries since the latest snapshot, in order.
+    private final Deque<BacklogNote> notes = new ArrayDeque<>();
+    private volatile boolean hasManyNotes;
+    private int notesSinceCapture;
     /// The structure that [#touch] has found last in this entry.
     private @Nullable ReplicaState latest;
     /// No structure has anything due before this.
@@ -61,6 +72,16 @@ public final class Structures extends GroupContents {
 
     public boolean hasSuspendedObject() {
         return objects().stream().anyMatch(object -> object.suspension() != null);
+    }
+
+    /// Whether a snapshot should replace the log however short that is, so that the notes on it can go.
+    public boolean hasManyNotes() {
+        return hasManyNotes;
+    }
+
+    private void note(int slot, BacklogNote.Fact fact, ApplyContext now) {
+        notes.addLast(new BacklogNote(slot, now.index, now.step, fact));
+        hasManyNotes = ++notesSinceCapture >= NOTES_MAX;
     }
 
     /// When an entry should next be appended, even an empty one, so that keys expire and claims lapse.
@@ -110,7 +131,9 @@ public final class Structures extends GroupContents {
     @Override
     void attach(Entry.Attach attach, ApplyContext now) {
         if (!bySlot.containsKey(attach.slot()) && !dropped.contains(attach.slot()) && now.reserve(EMPTY_BYTES)) {
-            add(attach);
+            if (add(attach) instanceof ObjectReplicaState) {
+                note(attach.slot(), new BacklogNote.Created(attach.spec()), now);
+            }
         }
     }
 
@@ -152,14 +175,25 @@ public final class Structures extends GroupContents {
             // The leader attaches a structure before its first command, so only a lack of room leaves a slot empty.
             return dropped.contains(slot) ? new NodeAnswer.Missing("it was destroyed") : new NodeAnswer.Full();
         }
-        return operation instanceof Operation.Configure change ? held.configure(change, now) : held.execute(operation, now);
+        if (!(operation instanceof Operation.Configure change)) {
+            return held.execute(operation, now);
+        }
+        NodeAnswer answer = held.configure(change, now);
+        if (held instanceof ObjectReplicaState && answer instanceof NodeAnswer.Data) {
+            note(slot, new BacklogNote.Configured(held.spec()), now);
+        }
+        return answer;
     }
 
     @Override
     List<NodeAnswer> invoke(int slot, List<Command> commands, ApplyContext now) {
         if (bySlot.get(slot) instanceof ObjectReplicaState object) {
             touched.add(object);
-            return object.invoke(commands, now);
+            List<NodeAnswer> answers = object.invoke(commands, now);
+            if (object.suspension() != null || answers.contains(FULL)) {
+                note(slot, new BacklogNote.Room(now.roomBytes()), now);
+            }
+            return answers;
         }
         return super.invoke(slot, commands, now);
     }
@@ -187,23 +221,64 @@ public final class Structures extends GroupContents {
 
     @Override
     Image capture() {
-        Encoder header = new Encoder().list(dropped.asRanges(), (out, range) -> out.i32(range.lowerEndpoint()).i32(range.upperEndpoint()))
-                .list(bySlot.values(), (out, held) -> held.spec().encode(out.i32(held.origin.slot()).i32(held.origin.seed())));
-        return Image.concat(Stream.concat(Stream.of(Image.of(List.of(header.toBytes()))), bySlot.values().stream()
-                .map(ReplicaState::capture)).toList());
+        return imageOf(ReplicaState::capture);
     }
 
     @Override
-    void load(Supplier<byte[]> records) {
-        Decoder.read(records.get(), in -> {
-            dropped.addAll(in.list(each -> Range.closedOpen(each.i32(), each.i32())));
+    Image capture(GroupPast past) {
+        notes.removeIf(note -> note.index() <= past.snapshotIndex());
+        notesSinceCapture = 0;
+        hasManyNotes = false;
+        return imageOf(held -> {
+            int slot = held.origin.slot();
+            return !isSuspended(held) ? held.capture()
+                    : BacklogWriter.imageOf(slot, notes.stream().filter(note -> note.slot() == slot).toList(), past, tables.payer());
+        });
+    }
+
+    private static boolean isSuspended(ReplicaState held) {
+        return held instanceof ObjectReplicaState object && object.suspension() != null;
+    }
+
+    private Image imageOf(Function<ReplicaState, Image> capture) {
+        Encoder header = new Encoder().list(dropped.asRanges(), (out, range) -> out.i32(range.lowerEndpoint()).i32(range.upperEndpoint()))
+                .list(bySlot.values(), (out, held) -> (isSuspended(held) ? ObjectBacklog.listed(held.spec()) : held.spec())
+                        .encode(out.i32(held.origin.slot()).i32(held.origin.seed())));
+        return Image.concat(Stream.concat(Stream.of(Image.of(List.of(header.toBytes()))), bySlot.values().stream().map(capture)).toList());
+    }
+
+    /// Returns the structures of an image, in the order of their records.
+    static List<Entry.Attach> readHeader(byte[] header, Consumer<Range<Integer>> droppedSlots) {
+        return Decoder.read(header, in -> {
+            in.list(each -> Range.closedOpen(each.i32(), each.i32())).forEach(droppedSlots);
             return in.list(each -> {
                 int slot = each.i32();
                 int seed = each.i32();
                 return new Entry.Attach(slot, Spec.decode(each), seed);
             });
-        }).forEach(attach -> add(attach).load(records));
+        });
+    }
+
+    @Override
+    void load(Supplier<byte[]> records) {
+        for (Entry.Attach listed : readHeader(records.get(), dropped::add)) {
+            if (listed.spec().kind().isObject()) {
+                loadObject(listed, records);
+            } else {
+                add(listed).load(records);
+            }
+        }
         findDue();
+    }
+
+    private void loadObject(Entry.Attach listed, Supplier<byte[]> records) {
+        byte[] first = records.get();
+        if (ObjectBacklog.begins(first)) {
+            Spec spec = ObjectBacklog.readStart(records);
+            ((ObjectReplicaState) add(new Entry.Attach(listed.slot(), spec, listed.seed()))).loadBacklog(records);
+        } else {
+            ((ObjectReplicaState) add(listed)).load(first, records);
+        }
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.leasehold.replication.state;
 
+import java.util.function.Supplier;
+
 /// Holds a structure whose rows lie in the node's memory, where clients read them one-sidedly.
 abstract sealed class TableReplicaState extends ReplicaState permits MapReplicaState, QueueReplicaState, MemoryReplicaState {
     final Rows rows;
@@ -27,6 +29,13 @@ abstract sealed class TableReplicaState extends ReplicaState permits MapReplicaS
     @Override
     Image capture() {
         return rows.capture();
+    }
+
+    /// Goes past the records of an image, of which only the last is empty.
+    static void skipRecords(Supplier<byte[]> records) {
+        while (records.get().length > 0) {
+            // The rows do not matter.
+        }
     }
 
     @Override
