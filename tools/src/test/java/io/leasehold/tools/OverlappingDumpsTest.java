@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
@@ -18,7 +19,9 @@ import io.leasehold.tools.dump.ClientSource;
 import io.leasehold.tools.dump.Dumper;
 import io.leasehold.tools.dump.Restorer;
 import io.leasehold.tools.types.Contents;
+import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
+import io.leasehold.tools.types.Types;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -128,11 +131,16 @@ final class OverlappingDumpsTest {
     }
 
     @Test
-    void aPolicyThatWithholdsTheTurnStopsNeitherCommand() {
+    void aPolicyThatWithholdsTheTurnStopsARestoreBeforeItsFirstChange_andNoDump() {
         Path file = dumpedQueue();
         NodeOptions withoutLocks = NodeOptions.ofMemory(16 << 20).withPolicy((_, target, _) -> !target.name().startsWith("lock/"));
-        try (MemoryNode strict = MemoryNode.start(withoutLocks)) {
-            new Shell(strict.address()).fails(0, "make sure that no other restore runs", "restore", file);
+        try (MemoryNode strict = MemoryNode.start(withoutLocks); Leasehold user = Leasehold.connect(strict.address().toString())) {
+            user.queue("q", Codec.INT).open().addAll(ELEMENTS);
+            user.queue("q", Codec.INT).open().add(-1);
+            new Shell(strict.address()).fails(4, "write on lock/leasehold/restore", "restore", "--replace", file);
+            assertThat(user.queue("q", Codec.INT).open().size()).isEqualTo(ELEMENTS.size() + 1);
+            user.destroyQueue("q");
+            user.queue("q", Codec.INT).open().addAll(ELEMENTS);
             new Shell(strict.address()).ok("dump", directory.resolve("copy"));
         }
         assertThat(directory.resolve("copy")).hasSameBinaryContentAs(file);
@@ -144,12 +152,65 @@ final class OverlappingDumpsTest {
         client.destroyQueue("q");
 
         assertThatThrownBy(() -> restore(client, after("1 structure ", () -> {
-            other.describe("leasehold/restore").ifPresent(other::destroy);
+            takeTheTurnAway();
             shell.ok("restore", file);
-            Await.until(LONG, "it notices", () -> !client.lock("leasehold/restore").isHeldByCurrentThread());
         }), false, file)).hasMessageContaining("'q' exists");
 
         assertThat(List.copyOf(client.queue("q", Codec.INT).open())).isEqualTo(ELEMENTS);
+    }
+
+    private void takeTheTurnAway() {
+        other.describe("leasehold/restore").ifPresent(other::destroy);
+        Await.until(LONG, "it notices", () -> !client.lock("leasehold/restore").isHeldByCurrentThread());
+    }
+
+    @Test
+    void aRestoreThatHasLostItsTurnMidwayReplacesNothingMore() {
+        client.counter("a").open().set(1);
+        client.counter("b").open().set(1);
+        shell.ok("dump", directory.resolve("first"));
+        client.counter("a").open().set(2);
+        client.counter("b").open().set(2);
+        shell.ok("dump", directory.resolve("second"));
+
+        assertThatThrownBy(() -> restore(client, after("2 structures ", () -> {
+            takeTheTurnAway();
+            shell.ok("restore", "--replace", directory.resolve("second"));
+        }), true, directory.resolve("first"))).isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("lost its lock");
+
+        assertThat(Stream.of("a", "b").map(name -> other.counter(name).open().get())).containsExactly(2L, 2L);
+    }
+
+    /// A restore that is paused after its last look at the lock goes on with a batch.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBatchBeyondTheCapacityLeavesTheQueueOfAnotherRestoreAlone(boolean isWorkQueue) {
+        Runnable create = isWorkQueue ? () -> other.workQueue("q", Codec.INT).capacity(1).open().close()
+                : () -> other.queue("q", Codec.INT).capacity(1).open().close();
+        create.run();
+        Item.Structure structure = Types.of(other.describe("q").orElseThrow()).orElseThrow();
+        Contents.Target paused = structure.contents()
+                .restore(new Contents.Job(client, InstantSource.system(), new Progress(notes::add, () -> 0)), structure, 0);
+        shell.ok("destroy", "q");
+        create.run();
+
+        assertThatThrownBy(() -> paused.fill().accept(List.of(new Item.Bytes(new byte[4]), new Item.Bytes(new byte[4]))))
+                .isInstanceOf(NoSuchNameException.class);
+
+        StructureInfo rival = other.describe("q").orElseThrow();
+        assertThat(rival.capacity()).isOne();
+        assertThat(Types.sizeOf(other, rival)).containsEntry("size", 0L);
+    }
+
+    @Test
+    void aRestoreAddsNothingToAQueueThatAProgramHasCreatedMeanwhile() {
+        Path file = dumpedQueue();
+        client.destroyQueue("q");
+
+        assertThatThrownBy(() -> restore(client, after("1 structure ", () -> other.queue("q", Codec.INT).open().add(-1)), false, file))
+                .hasMessageContaining("'q' exists");
+
+        assertThat(List.copyOf(other.queue("q", Codec.INT).open())).containsExactly(-1);
     }
 
     @Test

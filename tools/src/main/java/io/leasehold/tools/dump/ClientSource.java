@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 /// The structures of running nodes. Each group is copied as of one moment, and the rest is scanned. What cannot be reached is a gap.
 public final class ClientSource implements Dumper.Source {
     /// It outlasts an election.
+    static final String LOCK = ReservedNames.LIBRARY_PREFIX + "restore";
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
     private static final String UNREACHABLE = "unreachable";
 
@@ -61,7 +62,7 @@ public final class ClientSource implements Dumper.Source {
 
     /// The lock that a restore holds throughout, and a dump while it looks a structure up. See [CommandLock] for the parameters.
     static CommandLock turnOf(Leasehold client, Runnable onWait, Consumer<LeaseException> onLack) {
-        RemoteLock lock = client.lock(ReservedNames.LIBRARY_PREFIX + "restore");
+        RemoteLock lock = client.lock(LOCK);
         return new CommandLock(lock, lock::isHeldByCurrentThread, Contents.LOAD_TIMEOUT, onWait, onLack);
     }
 

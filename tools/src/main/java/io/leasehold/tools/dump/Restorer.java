@@ -64,8 +64,9 @@ public final class Restorer {
         this.progress = progress;
         this.replicas = replicas;
         this.replaces = replaces;
-        turn = ClientSource.turnOf(client, () -> progress.warn("waits for another restore, or for a dump"),
-                e -> progress.warn("make sure that no other restore runs meanwhile: " + e.getMessage()));
+        turn = ClientSource.turnOf(client, () -> progress.warn("waits for another restore, or for a dump"), lack -> {
+            throw CommandLock.refusal(ClientSource.LOCK, lack);
+        });
     }
 
     /// Restores a file. It reads that twice, so it first copies a pipe to a temporary file.
@@ -107,6 +108,7 @@ public final class Restorer {
             try {
                 DumpReader.read(Channels.newInputStream(channel.position(0)), item -> take(item, clock));
                 finishTarget();
+                requireTurn();
                 requireNoVolatileTwin();
             } catch (IOException | RuntimeException e) {
                 if (target == null && !replaces && e instanceof RuntimeException unchanged) {
@@ -198,22 +200,27 @@ public final class Restorer {
         }
     }
 
-    /// Creates the structure under the lock, since two restores would otherwise open the same structure and both fill it. Afterwards the
-    /// lock may be lost without harm: another restore then refuses the structure or destroys it, which the handle notices.
+    /// Creates the structure under the lock, since two restores would otherwise open the same structure and both fill it. A pause
+    /// after the last look at the lock does no harm: another restore then refuses the structure or destroys it, which the handle notices.
     private void begin(Item.Structure structure, InstantSource clock) {
         current = structure;
-        Preconditions.checkState(turn.take(), "another restore has begun meanwhile");
-        if (replaces || turn.hasGaps()) {
-            rivalOf(structure).ifPresent(rival -> {
-                Preconditions.checkState(replaces, "'%s' exists by now", structure.name());
-                if (rival.replicas() == 0 && replicasOf(structure) > 0) {
-                    madeDurable.add(structure.name());
-                }
-                destroy(rival);
-            });
-        }
+        // After its first change, it cannot take the lock anew: another restore may have replaced what it has restored so far.
+        Preconditions.checkState(target != null || turn.take(), "another restore has begun meanwhile");
+        Optional<StructureInfo> inTheWay = rivalOf(structure);
+        requireTurn();
+        inTheWay.ifPresent(rival -> {
+            Preconditions.checkState(replaces, "'%s' exists by now", structure.name());
+            if (rival.replicas() == 0 && replicasOf(structure) > 0) {
+                madeDurable.add(structure.name());
+            }
+            destroy(rival);
+        });
         target = structure.contents().restore(new Contents.Job(client, clock, progress), structure, replicasOf(structure));
-        Preconditions.checkState(!turn.isLost(), "it was paused or cut off, and another restore may have begun meanwhile");
+        requireTurn();
+    }
+
+    private void requireTurn() {
+        Preconditions.checkState(!turn.isLost(), "it has lost its lock, as by a pause, and another restore may have begun meanwhile");
     }
 
     /// A handle with `recreateIfLost` may have found the name free just before the replicated structure took it.
@@ -240,6 +247,7 @@ public final class Restorer {
     }
 
     private void flush() {
+        requireTurn();
         Objects.requireNonNull(target).fill().accept(batch);
         batch.clear();
         batchBytes = 0;

@@ -52,8 +52,14 @@ final class QueueContents implements Contents {
         QueueBuilder<byte[]> builder = job.client().queue(structure.name(), structure.codec(0)).options(options(structure));
         AtomicReference<RemoteQueue<byte[]>> queue = new AtomicReference<>((replicas == 0 ? builder : builder.replicas(replicas)).open());
         // A handle takes a second to follow a change by another.
-        BoundOverride headroom = new BoundOverride(structure.capacity(), QueueOptions.UNBOUNDED,
-                capacity -> Objects.requireNonNull(queue.getAndSet(builder.mustExist().capacity((int) capacity).open())).close());
+        BoundOverride headroom = new BoundOverride(structure.capacity(), QueueOptions.UNBOUNDED, capacity -> {
+            // The name may lead to the queue of another restore by now, and only the old handle notices that.
+            try (RemoteQueue<byte[]> old = Objects.requireNonNull(queue.get())) {
+                int _ = old.size();
+                queue.set(builder.mustExist().capacity((int) capacity).open());
+                int _ = old.size();
+            }
+        });
         return Target.ofBytes(elements -> {
             headroom.take(elements.size());
             Objects.requireNonNull(queue.get()).addAll(elements);

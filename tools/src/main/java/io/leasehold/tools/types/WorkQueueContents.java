@@ -47,13 +47,17 @@ final class WorkQueueContents implements Contents {
         WorkQueueBuilder<byte[]> builder = builder(job.client(), structure).timeout(LOAD_TIMEOUT);
         RemoteWorkQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open();
         BoundOverride headroom = new BoundOverride(structure.capacity() == 0 ? Long.MAX_VALUE : structure.capacity(), Long.MAX_VALUE,
-                capacity -> existing(job.client(), structure).timeout(LOAD_TIMEOUT).capacity(capacity).open().close());
+                capacity -> {
+                    // The name may lead to the queue of another restore by now, and only the handle notices that.
+                    RemoteWorkQueue.Counts _ = queue.counts();
+                    existing(job.client(), structure).timeout(LOAD_TIMEOUT).capacity(capacity).open().close();
+                });
         return Target.ofBytes(pieces -> {
             headroom.take(pieces.size());
             Backups.addPieces(queue, pieces, job.clock());
         }, () -> {
-            queue.close();
             headroom.close();
+            queue.close();
         });
     }
 

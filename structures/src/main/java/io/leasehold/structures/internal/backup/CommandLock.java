@@ -13,8 +13,7 @@ import java.util.function.Consumer;
 
 /// Serialises administrative commands that would interfere with each other, by a lock of the cluster. Only one thread may use it.
 ///
-/// A command goes on without the lock if the policy denies it, or its node is full or down. The command may be the remedy for that state,
-/// and earlier releases ran it without a lock.
+/// If the policy denies the lock, or its node is full or down, the command decides whether it can go on without it.
 public final class CommandLock implements AutoCloseable {
     /// It outlasts the hold of a command that was killed.
     private static final Duration WAIT_MIN = Duration.ofSeconds(10);
@@ -26,11 +25,10 @@ public final class CommandLock implements AutoCloseable {
     private final Consumer<LeaseException> onLack;
     private boolean isTaken;
     private boolean isLacking;
-    private boolean wasLost;
 
     /// @param isKept whether this thread still holds the lock
     /// @param onWait runs before it waits for another command
-    /// @param onLack is told once why there is no lock
+    /// @param onLack is told once why there is no lock, and throws unless the command can do without
     public CommandLock(Lock lock, BooleanSupplier isKept, Duration wait, Runnable onWait, Consumer<LeaseException> onLack) {
         this.lock = lock;
         this.isKept = isKept;
@@ -44,7 +42,6 @@ public final class CommandLock implements AutoCloseable {
         if (!isLost() && (isTaken || isLacking)) {
             return true;
         }
-        wasLost |= isTaken;
         close();
         try {
             isTaken = lock.tryLock();
@@ -54,8 +51,8 @@ public final class CommandLock implements AutoCloseable {
             }
             return isTaken;
         } catch (AccessDeniedException | CapacityException | NodeUnavailableException e) {
-            isLacking = true;
             onLack.accept(e);
+            isLacking = true;
             return true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -68,9 +65,14 @@ public final class CommandLock implements AutoCloseable {
         return isTaken && !isKept.getAsBoolean();
     }
 
-    /// Whether another command may have run since this one first tried to take the lock.
-    public boolean hasGaps() {
-        return wasLost || isLacking || isLost();
+    /// The failure of a command that cannot do without the lock `name`. It has the type of `lack`, which decides the exit code.
+    public static LeaseException refusal(String name, LeaseException lack) {
+        String start = "it has changed nothing, because it cannot take the lock '" + name + "'";
+        return switch (lack) {
+            case AccessDeniedException _ -> AccessDeniedException.of(start + "; give the principal write on lock/" + name, lack);
+            case CapacityException _ -> CapacityException.of(start + "; " + lack.getMessage());
+            default -> NodeUnavailableException.of(start + "; " + lack.getMessage(), lack);
+        };
     }
 
     /// Releases the lock, if this command has taken it.
