@@ -271,6 +271,14 @@ public final class Session implements AutoCloseable {
         return ClientListing.atNode(nodes.only("clients"));
     }
 
+    /// The client that holds an unreplicated lock at the session's one node. It needs the same right as [#clients].
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public Optional<Clients.Client> holderOfLock(String name) {
+        return ClientListing.holderOfLock(nodes.only("holderOfLock"), name);
+    }
+
     /// What the session's one node keeps on its Java heap; empty for a node of 0.3.0 or older. It needs the same right as [#clients].
     /// @hidden
     @InternalApi

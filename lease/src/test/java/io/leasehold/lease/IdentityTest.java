@@ -160,10 +160,10 @@ final class IdentityTest {
 
     @Test
     void featuresAreABitSetWhoseUnknownBitsAreIgnored() {
-        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0xfc, 0x36);
+        assertThat(Feature.encode(false, false, false)).containsExactly(0xf7, 0xfc, 0xb6);
         assertThat(Feature.decode(new byte[0])).isEmpty();
-        assertThat(Feature.decode(new byte[] {0, 0, -128})).isEmpty();
-        assertThat(Feature.decode(new byte[] {1, 0, -128})).containsExactly(Feature.IDENTITY);
-        assertThat(Feature.decode(new byte[] {2, 0, -128})).containsExactly(Feature.UPKEEP);
+        assertThat(Feature.decode(new byte[] {0, 0, 0, -128})).isEmpty();
+        assertThat(Feature.decode(new byte[] {1, 0, 0, -128})).containsExactly(Feature.IDENTITY);
+        assertThat(Feature.decode(new byte[] {2, 0, 0, -128})).containsExactly(Feature.UPKEEP);
     }
 }

@@ -61,6 +61,12 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
                         .thenApply(isFree -> new Response(0, table.answer(name, isFree || table.isFree(name))));
             }
             case LockRequest.Names(String from, int most) -> CompletableFuture.supplyAsync(() -> names(from, most), slow);
+            case LockRequest.Holder(String name) -> {
+                // At a node that does not authenticate, knowing a principal is enough to act as it.
+                guard.check(principal, ReservedNames.CLIENTS, true);
+                yield CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Data(new Encoder()
+                        .list(table.find(name).stream().toList(), (out, row) -> out.text(row.principal()).i64(row.token())).toBytes())));
+            }
         };
     }
 

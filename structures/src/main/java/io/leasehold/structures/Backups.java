@@ -10,6 +10,7 @@ import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.inventory.Inventory;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.backup.BackupClient;
+import io.leasehold.structures.internal.backup.LockHolder;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.protocol.work.Element;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -20,10 +21,11 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// What `leasehold dump` and `leasehold restore` need of a client beyond its API.
+/// What `leasehold dump`, `restore` and `destroy` need of a client beyond its API.
 /// @hidden
 @InternalApi
 // Only the command line calls it, to which the internal package is exported. Error Prone does not know the standard tag.
@@ -81,6 +83,15 @@ public final class Backups {
     private static boolean isOwn(NameEntry entry) {
         return !ReservedNames.isInternal(entry) && !ReservedNames.isOfCluster(entry.name())
                 && !ReservedNames.isLock(entry.name(), entry.bytes());
+    }
+
+    /// Who holds a lock that [Leasehold#describe] has found.
+    ///
+    /// @throws UnsupportedOperationException if the node is too old to tell
+    public static Optional<LockHolder> holderOf(Leasehold client, StructureInfo lock) {
+        return lock.replicas() > 0
+                ? LockHolder.ofReplicated(client.opener.replication(TimeLimit.DEFAULT).orElseThrow().client(), lock.name())
+                : LockHolder.ofUnreplicated(isOfCluster(lock) ? widestSession(client) : client.session(), lock.name());
     }
 
     /// What a name in a catalogue stands for.

@@ -1,9 +1,14 @@
 package io.leasehold.tools;
 
+import com.google.common.collect.ImmutableMap;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUsage;
+import io.leasehold.structures.Backups;
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
+import io.leasehold.structures.internal.backup.LockHolder;
 import io.leasehold.tools.display.Terminal;
 import io.leasehold.tools.types.SizedStructure;
 import io.leasehold.tools.types.Types;
@@ -12,6 +17,8 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -104,13 +111,39 @@ final class NameCommands {
     }
 
     @Command(name = "destroy", mixinStandardHelpOptions = true,
-            description = "Destroys a structure with all that it holds.")
+            description = {"Destroys a structure with all that it holds.", "It takes a lock from its holder, and says who that is."})
     static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME", description = "the name of the structure") String name)
             throws IOException, InterruptedException {
         return io.run(client -> {
-            client.destroy(Client.require(client, name));
-            io.printAfterChange(Map.of("destroyed", true), 0);
+            StructureInfo info = Client.require(client, name);
+            Map<String, Object> fields = new LinkedHashMap<>(Map.of("destroyed", true));
+            if (info.kind() == Kind.LOCK) {
+                noteHolder(io, client, info).ifPresent(holder -> fields.put("holder", holder));
+            }
+            client.destroy(info);
+            io.printAfterChange(fields, 0);
             return ExitStatus.OK;
         });
+    }
+
+    /// Says who holds a lock, and returns that as fields. A failure to find out does not keep the lock from being destroyed.
+    private static Optional<Map<String, Object>> noteHolder(Client io, Leasehold client, StructureInfo lock) {
+        try {
+            return Backups.holderOf(client, lock).map(holder -> {
+                Map<String, Object> fields = switch (holder) {
+                    case LockHolder.OfCluster(String principal, long token) -> ImmutableMap.of("principal", principal, "token", token);
+                    case LockHolder.AtNode(String principal, int node, long session) ->
+                        ImmutableMap.of("principal", principal, "node", node, "session", session);
+                };
+                io.note("lock '" + lock.name() + "' is held by "
+                        + (holder.principal().isEmpty() ? "a client without a principal" : "the principal '" + holder.principal() + "'")
+                        + fields.entrySet().stream().skip(1).map(field -> field.getKey() + " " + field.getValue())
+                                .collect(Collectors.joining(", ", " (", ")")));
+                return fields;
+            });
+        } catch (LeaseException | UnsupportedOperationException e) {
+            io.note("lock '" + lock.name() + "' may be held, and it is unknown by whom: " + e.getMessage());
+            return Optional.empty();
+        }
     }
 }

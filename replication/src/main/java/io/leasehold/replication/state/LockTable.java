@@ -55,6 +55,10 @@ public final class LockTable {
         return byName.values().stream();
     }
 
+    public Optional<Row> find(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
     /// The names of the held locks in order, beginning with `from`.
     public Stream<String> names(String from) {
         return byName.tailMap(from).keySet().stream().filter(name -> !name.equals(UNREPLICATED));

@@ -88,7 +88,8 @@ final class LockTableTest {
                 new LockRequest.Renew("a", FIRST, 3), "02" + name + holder + three,
                 new LockRequest.Release("a", FIRST, 3), "03" + name + holder + three, new LockRequest.Destroy("a", 3), "04" + name + three,
                 new LockRequest.Await("a", 3), "05" + name + "00000003", new LockRequest.Names("a", 3), "06" + name + "00000003",
-                new LockRequest.Replicate(true), "0701", new LockRequest.Floor(3), "08" + three).forEach((request, hex) ->
+                new LockRequest.Replicate(true), "0701", new LockRequest.Floor(3), "08" + three,
+                new LockRequest.Holder("a"), "09" + name).forEach((request, hex) ->
                         assertThat(new Request(0, 0, new Request.OnLocks(request)).encode()).asHexString().endsWith("12" + hex));
         assertThat(new Response(0, new NodeAnswer.Lock(true, 3, 4, 3)).encode()).asHexString().endsWith("2001" + three + "00000004"
                 + three);

@@ -4,15 +4,20 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.names.Clients;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ClientsCodec;
 import io.leasehold.lease.internal.protocol.HeapReportCodec;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Numbers the sessions of clients, so that an operator can list them and what they take, page by page. Only
 /// the control thread uses it.
@@ -25,6 +30,13 @@ final class ClientIndex {
     private long callsOfEnded;
 
     private record Arrival(NodeSession session, long number, long nanos) {
+        Clients.Client describe(long nowNanos) {
+            return new Clients.Client(number, session.principal, nowNanos - nanos, session.leases.size(), session.calls.sum());
+        }
+
+        boolean leases(long offset) {
+            return session.leases.sorted().stream().anyMatch(lease -> lease.offset() == offset);
+        }
     }
 
     ClientIndex(Permissions permissions, Ledger ledger, LongSupplier clock) {
@@ -58,7 +70,15 @@ final class ClientIndex {
         long nowNanos = clock.getAsLong();
         return new Clients(callsOfEnded + arrivals.keySet().stream().mapToLong(session -> session.calls.sum()).sum(),
                 arrivals.values().stream().filter(one -> one.number > after && !one.session.equals(asker)).limit(ClientsCodec.CLIENTS_MAX)
-                        .map(one -> new Clients.Client(one.number, one.session.principal, nowNanos - one.nanos, one.session.leases.size(),
-                                one.session.calls.sum())).toList());
+                        .map(one -> one.describe(nowNanos)).toList());
+    }
+
+    /// The client that holds a lock, if any. It needs the same right as [#page]. A waiter may have the first cell, but never the second.
+    Clients holder(NodeSession asker, @Nullable Allocation lock) throws RefusedException {
+        permissions.checkMayChange(asker, ReservedNames.CLIENTS.kind(), ReservedNames.CLIENTS.name());
+        long nowNanos = clock.getAsLong();
+        return new Clients(0, lock == null ? List.of() : Stream.of(lock.offset() + LockCells.CELL_BYTES, lock.offset())
+                .flatMap(cell -> arrivals.values().stream().filter(one -> one.leases(cell))).limit(1).map(one -> one.describe(nowNanos))
+                .toList());
     }
 }

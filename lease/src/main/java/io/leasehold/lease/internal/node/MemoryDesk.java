@@ -290,6 +290,13 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         return named.get(name);
     }
 
+    /// The memory of a lock that is the node's own, or else the cluster's.
+    @Nullable Allocation findLock(String lock) {
+        String name = ReservedNames.LOCK_PREFIX + lock;
+        Allocation entry = named.get(ReservedNames.CATALOGUE_PREFIX + "named memory/" + name);
+        return entry == null || named.containsKey(name) ? named.get(name) : named.get(ReservedNames.local(name, memory().firstWord(entry)));
+    }
+
     Optional<Allocation> findFreeableEntry(String name) {
         return Optional.ofNullable(named.get(name)).filter(catalogue::mayBeFreed);
     }

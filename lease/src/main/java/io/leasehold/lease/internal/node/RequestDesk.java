@@ -52,6 +52,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadHolder;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
@@ -158,7 +159,8 @@ final class RequestDesk {
                 connection.send(requestId, memory.upkeep().notices(session, new BeatReply(clientNanos, arrivedNanos, clock.getAsLong())));
                 connection.flush();
             }
-            case MoreKeys _, ReadRoster _, ReadStanding _, ReadPeers _, ListClients _, ReadWallClock _, ReadHeapUse _, Extend _ ->
+            case MoreKeys _, ReadRoster _, ReadStanding _, ReadPeers _, ListClients _, ReadWallClock _, ReadHeapUse _, ReadHolder _,
+                    Extend _ ->
                 connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
@@ -295,6 +297,7 @@ final class RequestDesk {
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
                 case ListNames(long after) -> memory.index().page(session, after);
                 case ListClients(long after) -> new ClientPage(sessions.clients().page(session, after));
+                case ReadHolder(String name) -> new ClientPage(sessions.clients().holder(session, memory.findLock(name)));
                 case ReadHeapUse(int skipped) -> new HeapUse(sessions.clients().heapUse(session, skipped));
                 case ReadWallClock _ -> new WallClock(wallClock.millis());
                 case ReadRoster(int from) -> memory.roster().page(from);

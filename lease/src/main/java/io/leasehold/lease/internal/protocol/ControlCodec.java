@@ -50,6 +50,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
 import io.leasehold.lease.internal.protocol.ControlMessage.Range;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadHolder;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
@@ -150,6 +151,7 @@ import java.util.UUID;
 /// | 56 | AwaitMemory | | |
 /// | 57 | Extend | | |
 /// | 58 | View | | |
+/// | 59 | ReadHolder | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -313,6 +315,7 @@ public final class ControlCodec {
             case Report _ -> Opcode.REPORT;
             case ListNames _ -> Opcode.LIST_NAMES;
             case ListClients _ -> Opcode.LIST_CLIENTS;
+            case ReadHolder _ -> Opcode.READ_HOLDER;
             case ReadWallClock _ -> Opcode.READ_WALL_CLOCK;
             case ReadHeapUse _ -> Opcode.READ_HEAP_USE;
             case WriteRoster _ -> Opcode.WRITE_ROSTER;
@@ -418,6 +421,7 @@ public final class ControlCodec {
                 writer.u64(heap).u64(seal).u64(table).u64(offset).u64(expected).u64(word);
             case ListNames(long after) -> writer.u64(after);
             case ListClients(long after) -> writer.u64(after);
+            case ReadHolder(String name) -> writer.text(name, NAME_BYTES_MAX);
             case ReadHeapUse(int skipped) -> writer.u32(skipped);
         }
     }
@@ -499,6 +503,7 @@ public final class ControlCodec {
             case Opcode.FORWARD -> new Forward(in.u64(), in.u64(), in.u64(), in.u64(), in.u64(), in.u64());
             case Opcode.LIST_NAMES -> new ListNames(in.u64());
             case Opcode.LIST_CLIENTS -> new ListClients(in.u64());
+            case Opcode.READ_HOLDER -> new ReadHolder(in.text(NAME_BYTES_MAX));
             case Opcode.READ_WALL_CLOCK -> new ReadWallClock();
             case Opcode.READ_PEERS -> new ReadPeers(in.u32());
             case Opcode.INTRODUCE -> new Introduce(RosterCodec.read(in));

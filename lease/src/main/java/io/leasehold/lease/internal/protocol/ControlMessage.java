@@ -342,7 +342,11 @@ public sealed interface ControlMessage {
     record ListClients(long after) implements AdminRequest {
     }
 
-    /// Response to [ListClients]. A page that is not full is the last.
+    /// Asks a node with [Feature#LOCK_HOLDERS] for the client that holds the lock `name`, if one does.
+    record ReadHolder(String name) implements AdminRequest {
+    }
+
+    /// Response to [ListClients] and [ReadHolder]. A page that is not full is the last.
     record ClientPage(Clients clients) implements Reply {
     }
 

@@ -52,7 +52,9 @@ public enum Feature {
     /// The node extends leases on request, and accepts a stream for renewals.
     RENEWALS(21),
     /// The node gives views of its heaps to readers on its host.
-    VIEWS(22);
+    VIEWS(22),
+    /// The node tells who holds a lock.
+    LOCK_HOLDERS(23);
 
     private final int bit;
 

@@ -60,6 +60,7 @@ final class Opcode {
     static final int AWAIT_MEMORY = 56;
     static final int EXTEND = 57;
     static final int VIEW = 58;
+    static final int READ_HOLDER = 59;
 
     static final int FIRST_REPLY = 128;
     static final int WELCOME = 129;

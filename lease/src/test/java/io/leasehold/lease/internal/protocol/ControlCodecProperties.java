@@ -174,7 +174,7 @@ final class ControlCodecProperties {
     Arbitrary<ControlMessage> messages() {
         List<Arbitrary<ControlMessage>> all = cases(ControlMessage.class)
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(86);
+        assertThat(all).hasSize(87);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 

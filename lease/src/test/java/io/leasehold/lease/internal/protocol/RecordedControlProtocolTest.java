@@ -383,4 +383,10 @@ final class RecordedControlProtocolTest {
                 "044c9c002b0000000807060504030201" + "010073" + "01006f" + "01" + "01000000" + "0200000000000000" + "0300000000000000");
         assertThat(Feature.decode(new byte[] {0, 0, 64})).containsExactly(Feature.VIEWS);
     }
+
+    @Test
+    void theRequestForTheHolderOfALockKeepsItsBytes() throws MalformedMessageException {
+        assertRecorded(new ControlMessage.ReadHolder("a"), "044c3b00130000000807060504030201" + "010061");
+        assertThat(Feature.decode(new byte[] {0, 0, -128})).containsExactly(Feature.LOCK_HOLDERS);
+    }
 }

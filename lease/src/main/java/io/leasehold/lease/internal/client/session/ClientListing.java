@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ClientPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.HeapUse;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadHeapUse;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadHolder;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.protocol.HeapReportCodec;
 import java.util.ArrayList;
@@ -37,6 +38,13 @@ public final class ClientListing {
         Set<List<String>> seen = new HashSet<>();
         items.removeIf(item -> !seen.add(List.of(item.purpose(), item.principal(), item.structure())));
         return Optional.of(page.withItems(items));
+    }
+
+    public static Optional<Clients.Client> holderOfLock(SessionCore core, String name) {
+        if (!core.offers(Feature.LOCK_HOLDERS)) {
+            throw new UnsupportedOperationException(core.state().node() + " runs 0.5.0 or older");
+        }
+        return core.call("ask who holds a lock", new ReadHolder(name), ClientPage.class).clients().sessions().stream().findAny();
     }
 
     public static Clients atNode(SessionCore core) {

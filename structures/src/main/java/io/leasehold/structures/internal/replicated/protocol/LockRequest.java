@@ -51,6 +51,10 @@ public sealed interface LockRequest {
     record Floor(long token) implements LockRequest {
     }
 
+    /// Asks who holds a lock: `Data`, a list with its principal and token, or an empty one. A leader of 0.5.0 refuses it as unknown.
+    record Holder(String name) implements LockRequest {
+    }
+
     static boolean isName(String name) {
         return !name.isEmpty() && name.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX;
     }
@@ -71,6 +75,7 @@ public sealed interface LockRequest {
             case 6 -> new Names(in.text(), in.i32());
             case 7 -> new Replicate(in.bool());
             case 8 -> new Floor(in.i64());
+            case 9 -> new Holder(name(in));
             default -> throw Decoder.unknown("lock request", code);
         };
     }
@@ -91,6 +96,7 @@ public sealed interface LockRequest {
             case Names names -> out.u8(6).text(names.from).i32(names.most);
             case Replicate replicate -> out.u8(7).bool(replicate.isOn);
             case Floor floor -> out.u8(8).i64(floor.token);
+            case Holder holder -> out.u8(9).text(holder.name);
         }
     }
 }

@@ -1,0 +1,61 @@
+package io.leasehold.structures.internal.backup;
+
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.Optional;
+
+/// Who holds a lock. Only a principal that may list the clients may ask.
+public sealed interface LockHolder {
+    /// Empty for a client without one.
+    String principal();
+
+    /// A replicated hold belongs to no session.
+    record OfCluster(String principal, long token) implements LockHolder {
+    }
+
+    /// @param session as `leasehold clients` numbers it
+    record AtNode(String principal, int node, long session) implements LockHolder {
+    }
+
+    /// The holder of a replicated lock.
+    ///
+    /// @throws UnsupportedOperationException if the leader is of 0.5.0 or older
+    static Optional<LockHolder> ofReplicated(ClusterClient client, String name) {
+        RetryDeadline deadline = client.begin("asking who holds lock '" + name + "'");
+        Request.Body request = new Request.OnLocks(new LockRequest.Holder(name));
+        try {
+            NodeAnswer answer = client.ask(Place.CATALOGUE.group(), request, deadline).response().answer();
+            return Decoder.read(ClusterClient.expect(answer, NodeAnswer.Data.class, deadline).bytes(),
+                    in -> in.list(each -> (LockHolder) new OfCluster(each.text(), each.i64()))).stream().findAny();
+        } catch (IllegalArgumentException e) {
+            throw new UnsupportedOperationException("the leader of the catalogue runs 0.5.0 or older", e);
+        }
+    }
+
+    /// The holder of an unreplicated lock at those of a session's nodes that respond.
+    ///
+    /// @throws UnsupportedOperationException if a node is of 0.5.0 or older
+    static Optional<LockHolder> ofUnreplicated(Session session, String name) {
+        for (int node : session.nodes()) {
+            try {
+                Optional<LockHolder> found = session.isOfCluster() && !session.roster().seemsWell(node) ? Optional.empty()
+                        : session.successor(Duration.ZERO).on(node).holderOfLock(name)
+                                .map(client -> new AtNode(client.principal(), node, client.number()));
+                if (found.isPresent()) {
+                    return found;
+                }
+            } catch (NodeUnavailableException _) {
+                // If it has the lock, destroying that fails too.
+            }
+        }
+        return Optional.empty();
+    }
+}
