@@ -72,26 +72,10 @@ public final class GroupMoves {
     /// @throws IllegalStateException if another command is still at work after the time that one move may take
     @SuppressWarnings("exports") // Only the command line calls it, to which the internal package is exported.
     public CommandLock takeTurn(Consumer<String> warnings) {
-        return takeTurn(warnings, false);
-    }
-
-    /// As [#takeTurn(Consumer)], but fails if a replicated lock is not to be had. Two drains would each count on the other's member, and
-    /// leave a group short of a replica.
-    @SuppressWarnings("exports") // As above.
-    public CommandLock takeTurnToDrain(Consumer<String> warnings) {
-        return takeTurn(warnings, true);
-    }
-
-    private CommandLock takeTurn(Consumer<String> warnings, boolean isNeeded) {
         RemoteLock lock = RemoteLock.open(members.session(), LOCK);
         String alone = "make sure that no other command changes the members meanwhile: ";
         CommandLock turn = new CommandLock(lock, lock::isHeldByCurrentThread, wait.length(),
-                () -> warnings.accept("waits for another command that changes the members"), lack -> {
-                    if (isNeeded) {
-                        throw CommandLock.refusal(LOCK, lack);
-                    }
-                    warnings.accept(alone + lack.getMessage());
-                });
+                () -> warnings.accept("waits for another command that changes the members"), e -> warnings.accept(alone + e.getMessage()));
         Request.Body probe = new Request.Propose(LockRequest.PROBE);
         if (client.ask(Place.CATALOGUE.group(), probe, client.begin("reading the members")).response()
                 .answer() instanceof NodeAnswer.Data) {

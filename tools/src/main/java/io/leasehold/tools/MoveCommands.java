@@ -57,7 +57,7 @@ final class MoveCommands {
             boolean discard) throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<GroupMoves> groups = wait.groups(client, io);
-            try (CommandLock _ = groups.map(moves -> moves.takeTurnToDrain(io::note)).orElse(null)) {
+            try (CommandLock _ = groups.map(moves -> moves.takeTurn(io::note)).orElse(null)) {
                 groups.ifPresent(moves -> moves.checkDrain(node));
                 // A durable member stops when its groups have left, so they go last.
                 Partitions.of(client, progress(io)).drain(node, discard);

@@ -143,17 +143,6 @@ final class MembersCommandTest {
     }
 
     @Test
-    void aDrainWithoutItsLockChangesNothing_whereasARemovalGoesOn() {
-        cluster.options(usual -> usual.withPolicy((_, target, _) -> !target.name().startsWith("lock/")));
-        startFounders();
-
-        new Shell(founders).fails(4, "lock/leasehold/members", "drain", 2);
-
-        assertThat(list().lines()).filteredOn(line -> line.matches(".* active +yes .*")).hasSize(3);
-        assertThat(run("members", "remove", "2", "--node", founders).code()).isZero();
-    }
-
-    @Test
     void aRemovalEndsWhenTheNodeMayBeSwitchedOff_andCanBeRepeated() {
         startFounders();
         Shell shell = new Shell(founders);
