@@ -38,8 +38,8 @@ import java.util.stream.Stream;
 
 /// The structures of running nodes. Each group is copied as of one moment, and the rest is scanned. What cannot be reached is a gap.
 public final class ClientSource implements Dumper.Source {
-    /// It outlasts an election.
     static final String LOCK = ReservedNames.LIBRARY_PREFIX + "restore";
+    /// It outlasts an election.
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
     private static final String UNREACHABLE = "unreachable";
 

@@ -85,7 +85,7 @@ public final class CalledQueue<E> implements QueuePath<E> {
         return decode(codec, from, place, null);
     }
 
-    /// @param origin `null` unless the element was taken for good
+    /// Reads the next element of a response, whose `origin` is `null` unless it was taken for good.
     public static <E> Taken<E> decode(Codec<E> codec, ByteBuffer from, @Nullable ElementPlace place, Taken.@Nullable Origin origin) {
         int length = StructureCalls.skipBytes(from);
         byte[] all = StructureCalls.arrayOf(from);
