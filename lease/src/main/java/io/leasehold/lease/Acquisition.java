@@ -177,7 +177,7 @@ final class Acquisition {
 
     /// See [Session#takeFreeLock].
     static @Nullable FoundLock<Lease> takeFreeLock(SessionCore core, String name, long nonce, Duration term, Duration life,
-            long clientMicros) {
+            long clientMicros, long timeoutNanos) {
         if (!core.offers(Feature.LOCKS)) {
             return null;
         }
@@ -186,7 +186,7 @@ final class Acquisition {
         Acquire terms = acquire(core, request, false);
         LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : ReservedNames.entryWord(core.node(), nonce), clientMicros,
                 terms.unitNanos(), terms.units(), terms.maxLifeNanos());
-        ControlCall call = ControlCall.within(core.requestTimeoutNanos(), OPERATION, message, null);
+        ControlCall call = ControlCall.within(Math.min(timeoutNanos, core.requestTimeoutNanos()), OPERATION, message, null);
         core.control().start(List.of(call));
         Reply reply = core.control().answer(call);
         if (reply instanceof LockLeased taken) {

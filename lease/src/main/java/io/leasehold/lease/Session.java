@@ -183,7 +183,8 @@ public final class Session implements AutoCloseable {
     /// Leases and allocations of an ended session stay dead, and none of its requests takes effect once a successor is returned. In a
     /// cluster this does not wait: an operation fails with [NodeUnavailableException] while its node is being reconnected.
     ///
-    /// @throws NodeUnavailableException if the node is not back within `timeout`; the attempts go on in the background
+    /// @throws NodeUnavailableException if the node is not back within `timeout`, or about a second later if the session was idle; the
+    ///         attempts go on in the background
     /// @throws IllegalStateException if the program has closed the session
     public Session successor(Duration timeout) {
         return new Session(nodes.successor(SystemClock.nanosOf(timeout)));
@@ -243,6 +244,22 @@ public final class Session implements AutoCloseable {
         return names != null || nodes.any().life().hadPeers();
     }
 
+    /// By how much a timed call may overrun its time: a second, and 16 round trips to the node. This does not ask the node.
+    /// @hidden
+    @InternalApi
+    public long graceNanos() {
+        return nodes.any().life().graceNanos();
+    }
+
+    /// Whether the [#successor] at the session's one node is connected now. This does not ask the node.
+    ///
+    /// @param mustBeAlone whether [#hadPeers] must also be known to be false
+    /// @hidden
+    @InternalApi
+    public boolean isReady(boolean mustBeAlone) {
+        return nodes.only("isReady").life().isReady(mustBeAlone);
+    }
+
     /// Tells the session's one node of a name that is about to be opened or created, and returns whether that is the node's own.
     /// @hidden
     @InternalApi
@@ -258,8 +275,17 @@ public final class Session implements AutoCloseable {
     @InternalApi
     @SuppressWarnings("exports")
     public @Nullable FoundLock<Lease> takeFreeLock(String name, long nonce, Duration term, Duration life, long clientMicros) {
+        return takeFreeLockWithin(Long.MAX_VALUE, name, nonce, term, life, clientMicros);
+    }
+
+    /// As [#takeFreeLock], but it waits no longer than `timeoutNanos` for the response. The session relinquishes a later grant.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public @Nullable FoundLock<Lease> takeFreeLockWithin(long timeoutNanos, String name, long nonce, Duration term, Duration life,
+            long clientMicros) {
         try (Hold hold = nodes.only("take a lock").resumable().hold()) {
-            return Acquisition.takeFreeLock(hold.core(), name, nonce, term, life, clientMicros);
+            return Acquisition.takeFreeLock(hold.core(), name, nonce, term, life, clientMicros, timeoutNanos);
         }
     }
 

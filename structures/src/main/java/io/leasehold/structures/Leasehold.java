@@ -472,9 +472,9 @@ public final class Leasehold implements AutoCloseable {
                         SystemSources.PACING);
                 Connection connection = new Connection(() -> connect.apply(chosen, secured), retry, cluster, listener);
                 if (!isLazy) {
-                    connection.session();
+                    Session _ = connection.get();
                 }
-                return new Leasehold(openerOf(connection::session).joiningCluster(), () -> {
+                return new Leasehold(openerOf(connection).joiningCluster(), () -> {
                     connection.close();
                     closeNode.run();
                 });

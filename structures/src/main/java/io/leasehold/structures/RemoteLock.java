@@ -3,11 +3,13 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.lock.ClusterLocks;
 import io.leasehold.structures.internal.client.lock.Hold;
 import io.leasehold.structures.internal.client.lock.JointHold;
@@ -17,9 +19,12 @@ import io.leasehold.structures.internal.client.lock.LockType;
 import io.leasehold.structures.internal.client.lock.ThreadTurn;
 import io.leasehold.structures.internal.client.lock.WaitLimit;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -57,8 +62,10 @@ import org.jspecify.annotations.Nullable;
 /// seen.
 ///
 /// The lock is not strictly fair. A method waits for an unreachable node or majority until the [timeout][LockBuilder#timeout], and throws
-/// [NodeUnavailableException]. Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each
-/// time.
+/// [NodeUnavailableException]. [#tryLock(long, TimeUnit)] does so at the latest a *grace* after its own time: a second, plus 16 round trips
+/// to the node. An interrupt ends it, and [#lockInterruptibly], within the grace too. The client releases a lock that is granted later.
+///
+/// Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each time.
 public final class RemoteLock implements Lock, RemoteStructure {
     private static final System.Logger LOG = System.getLogger(RemoteLock.class.getName());
 
@@ -71,6 +78,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
     private final boolean endsWithThread;
     /// The threads of this handle wait here, so that one of them at most asks the node.
     private final ThreadTurn local = new ThreadTurn(this::noteAbandoned, this::isInUse);
+    private final TimedCalls calls;
     private volatile @Nullable Hold hold;
     /// Keeps what the session has learned of a durable cluster between acquisitions.
     private volatile Optional<ClusterLocks> cluster = Optional.empty();
@@ -90,6 +98,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
         this.outageLimit = outageLimit;
         this.isShared = isShared;
         this.endsWithThread = endsWithThread;
+        calls = new TimedCalls("acquiring lock '" + name + "'", Threads.waiter("leasehold-lock-attempt"), clock, opener::graceNanos);
     }
 
     /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
@@ -159,24 +168,82 @@ public final class RemoteLock implements Lock, RemoteStructure {
     }
 
     private boolean await(long timeoutNanos, boolean isInterruptible) {
-        long startNanos = clock.getAsLong();
-        BooleanSupplier isCancelled = () -> isInterruptible && Thread.currentThread().isInterrupted();
+        BooleanSupplier isCancelled = () -> isClosed || (isInterruptible && Thread.currentThread().isInterrupted());
         requireOpen();
-        cluster = ClusterLocks.of(opener.session(), opener.pacing());
-        LockAcquisition contender = cluster.map(locks ->
-                new LockAcquisition(locks, name, outageLimit, opener.pacing(), left -> attemptUnreplicated(opener, left, () -> false)))
-                .orElse(null);
-        do {
-            Duration left = Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
-            Optional<? extends Hold> begun = contender == null ? attemptVolatile(left, isCancelled)
-                    : contender.attempt(left, () -> isClosed || isCancelled.getAsBoolean());
-            if (begun.isPresent()) {
-                adopt(begun.get());
-                return true;
+        // Without a time or an interrupt to heed, only the handle's timeout ends the wait for a node.
+        TimedCalls.Call call = calls.begin(isInterruptible ? timeoutNanos : Long.MAX_VALUE, isCancelled);
+        Contender contender = new Contender(call, timeoutNanos);
+        try {
+            do {
+                Optional<? extends Hold> begun = isInterruptible || opener.session().isDurable() ? contender.attemptOnWorker()
+                        : attemptVolatile(contender.left(), () -> false);
+                if (begun.isPresent()) {
+                    adopt(begun.get());
+                    return true;
+                }
+            } while (contender.left().isPositive() && !isCancelled.getAsBoolean());
+        } catch (NodeUnavailableException e) {
+            if (!isCancelled.getAsBoolean()) {
+                throw e;
             }
-            requireOpen();
-        } while (clock.getAsLong() - startNanos < timeoutNanos && !isCancelled.getAsBoolean());
+        }
+        requireOpen();
         return false;
+    }
+
+    /// Makes the attempts of one call, one after the other.
+    private final class Contender {
+        private final long startNanos = clock.getAsLong();
+        private final TimedCalls.Call call;
+        private final long timeoutNanos;
+        private boolean isFirst = true;
+        private @Nullable LockAcquisition durable;
+
+        Contender(TimedCalls.Call call, long timeoutNanos) {
+            this.call = call;
+            this.timeoutNanos = timeoutNanos;
+        }
+
+        Duration left() {
+            return Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
+        }
+
+        Optional<? extends Hold> attemptOnWorker() {
+            // A wait for a node then ends just before the caller leaves, and reports its cause.
+            Duration most = Duration.ofNanos(Math.max(0, call.leftNanos())).plusNanos(call.graceNanos() - 2 * TimedCalls.SLICE_NANOS);
+            return call.attempt(this::beginIfFree, () -> TimeLimit.cutTo(most, this::attempt), late -> late.ifPresent(Hold::end));
+        }
+
+        private Optional<? extends Hold> attempt() {
+            if (durable == null) {
+                cluster = ClusterLocks.of(opener.session(), opener.pacing());
+                durable = cluster.map(locks -> new LockAcquisition(locks, name, outageLimit, opener.pacing(),
+                        left -> attemptUnreplicated(opener, left, Stake::isLeft))).orElse(null);
+            }
+            return durable != null ? durable.attempt(left()) : attemptVolatile(left(), Stake::isLeft);
+        }
+
+        /// Spares a free lock the worker, if one request to a connected node is all that it takes.
+        private @Nullable Begun<Optional<? extends Hold>> beginIfFree() {
+            Session own = isFirst ? opener.peekSession() : null;
+            isFirst = false;
+            boolean mustBeAlone = opener.joinsCluster();
+            if (own == null || own.isDurable() || own.isOfCluster() || !own.isReady(mustBeAlone)) {
+                return null;
+            }
+            try {
+                LeasedLockHold begun = LeasedLockHold.beginIfFree(own.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name,
+                        call.graceNanos(), wallClock).orElse(null);
+                if (begun == null) {
+                    return null;
+                }
+                return !mustBeAlone || (begun.hasFoundNodeAlone() && own.isReady(true)) ? Begun.done(Optional.of(begun))
+                        : new Begun<>(false, false, () -> keepIfAlone(begun, Stake::isLeft) ? Optional.of(begun) : null);
+            } catch (LeaseException _) {
+                // The full attempt knows which failures pass.
+                return null;
+            }
+        }
     }
 
     private void requireOpen() {

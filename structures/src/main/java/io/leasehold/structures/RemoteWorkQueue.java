@@ -6,6 +6,7 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.InternalApi;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.queue.Blocking;
 import io.leasehold.structures.internal.client.work.WorkQueueType;
@@ -18,6 +19,7 @@ import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Pacing;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +54,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     private final Codec<E> codec;
     private final Blocking consumers;
     private final Blocking deadLetterConsumers;
+    private final TimedCalls receipts;
     private final Pacing pacing;
     private final Set<JobWorker> workers = ConcurrentHashMap.newKeySet();
 
@@ -93,11 +97,13 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         }
     }
 
-    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, Pacing pacing) {
+    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, Pacing pacing, LongSupplier graceNanos) {
         this.pacing = pacing;
         this.name = name;
         this.store = store;
         this.codec = codec;
+        receipts = new TimedCalls("receiving from work queue '" + name + "'", Threads.task("leasehold-attempt"), pacing.clock(),
+                graceNanos);
         WorkStore opened = store.get();
         consumers = Blocking.parking(pacing.clock(), () -> opened.watch(false), Long.MAX_VALUE);
         deadLetterConsumers = Blocking.parking(pacing.clock(), () -> opened.watch(true), Long.MAX_VALUE);
@@ -197,6 +203,9 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     }
 
     /// Receives the next job, and waits up to `timeout` for one, also through an outage; `null` if there was none.
+    ///
+    /// If the node does not respond, the call fails about a second after its time or an interrupt, as those of a [RemoteQueue] do. A job
+    /// that arrives later goes back to the end of the queue, and that delivery does not count if it was the job's first.
     public @Nullable Job<E> receive(Duration timeout) throws InterruptedException {
         return receive(1, timeout).stream().findFirst().orElse(null);
     }
@@ -215,14 +224,16 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
 
     private List<Job<E>> await(Blocking line, WorkOperation.Receive receive, Duration timeout) throws InterruptedException {
         long timeoutNanos = Durations.nanos(timeout);
-        long startNanos = line.clock().getAsLong();
+        TimedCalls.Call call = receipts.begin(timeoutNanos, Thread.currentThread()::isInterrupted);
         List<Job<E>> received = line.await(timeoutNanos, () -> {
             try {
-                List<Job<E>> jobs = store.get().apply(queue -> queue.run(receive, timeoutNanos == 0) instanceof WorkResult.Received some
-                        ? jobsOf(queue, queue.forReceived(), some.jobs(), some.receipt()) : List.of());
+                // Dead letters need another request for their reasons.
+                List<Job<E>> jobs = call.isOverrun() ? List.of() : call.attempt(
+                        () -> receive.isDead() ? null : store.get().begin(receive, this::jobsIn),
+                        () -> store.get().apply(queue -> jobsIn(queue, queue.run(receive, timeoutNanos == 0))), this::giveBack);
                 return jobs.isEmpty() ? null : jobs;
             } catch (OutcomeUnknownException e) {
-                if (line.clock().getAsLong() - startNanos >= timeoutNanos) {
+                if (call.leftNanos() <= 0) {
                     throw e;
                 }
                 // What the lost response held times out as if its consumer had died, so the caller can go on waiting.
@@ -230,6 +241,20 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
             }
         });
         return received == null ? List.of() : received;
+    }
+
+    private List<Job<E>> jobsIn(WorkStore.Target queue, WorkResult result) {
+        return result instanceof WorkResult.Received some ? jobsOf(queue, queue.forReceived(), some.jobs(), some.receipt()) : List.of();
+    }
+
+    /// A redrive takes a first delivery back, which a release would count.
+    private void giveBack(List<Job<E>> jobs) {
+        if (!jobs.isEmpty()) {
+            Job<E> first = jobs.getFirst();
+            boolean areNew = jobs.stream().allMatch(job -> job.deliveries() == 1 && !job.isDeadLetter());
+            WorkResult _ = first.queue.run(new WorkOperation.Settle(areNew ? WorkOperation.Verdict.REDRIVE : WorkOperation.Verdict.RELEASE,
+                    0, jobs.stream().map(Job::receipt).toList()), true);
+        }
     }
 
     private List<Job<E>> jobsOf(WorkStore.Target queue, WorkStore.Target settling, List<WorkResult.Found> found, long receipt) {

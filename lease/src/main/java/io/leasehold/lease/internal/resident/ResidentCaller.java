@@ -4,6 +4,7 @@ import io.leasehold.lease.call.Caller;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// A session's caller, which also knows the shortest way to the node's resident engine. Thread-safe.
 public interface ResidentCaller extends Caller {
@@ -49,6 +50,17 @@ public interface ResidentCaller extends Caller {
     /// As [#callEngine], but the calling thread goes on while the node works. It may ask for the response once. A request that cannot
     /// travel on the engine's stream leaves only then.
     Supplier<ByteBuffer> beginEngineCall(String provider, ByteBuffer request, boolean isUpdate, Duration timeout);
+
+    /// As [#callEngine], but it waits for no longer than `nanos`.
+    ///
+    /// @param mayBeHeld whether it is an update as for [#callEngineToWait]
+    /// @return `null` if it has sent nothing, because the request cannot travel on the engine's stream
+    @Nullable BriefCall callEngineBriefly(String provider, ByteBuffer request, boolean isUpdate, boolean mayBeHeld, long nanos);
+
+    /// @param response the node's response if that has come, and else `null`
+    /// @param outcome ends as [#callEngine] does; any one thread may ask it
+    record BriefCall(@Nullable ByteBuffer response, Supplier<ByteBuffer> outcome) {
+    }
 
     /// As [#callEngine], for an update that the node may hold back for a moment.
     ByteBuffer callEngineToWait(String provider, ByteBuffer request, Duration timeout);

@@ -34,7 +34,10 @@ public record TimeLimit(Duration length, String setting) {
 
     /// Starts the timeout of the operation `what`.
     public RetryDeadline start(Pacing pacing, String what) {
-        return new RetryDeadline(what, setting, pacing, pacing.clock().getAsLong(), Durations.nanos(allowed()), true);
+        Duration allowed = allowed();
+        // Raising the setting would not help against a cut.
+        return new RetryDeadline(what, allowed.equals(length) ? setting : "", pacing, pacing.clock().getAsLong(), Durations.nanos(allowed),
+                true);
     }
 
     /// As [#start], for a timeout that other operations share, and that [#cutTo] must not shorten.

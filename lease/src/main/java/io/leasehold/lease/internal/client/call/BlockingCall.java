@@ -8,13 +8,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// A call for which the thread that has created it waits.
+/// A call for which one thread waits: the one that has created it, or one that has [adopted][#adopt] it.
 final class BlockingCall extends ClientCall {
 
     /// A caller that is AWAY leads, has run out of time, or has yet to come for a call that it has sent ahead.
     private enum Role { WAITING, PROMOTED, AWAY }
 
-    private final Thread caller = Thread.currentThread();
+    private volatile Thread caller = Thread.currentThread();
     private final AtomicReference<Role> role = new AtomicReference<>(Role.WAITING);
     private final boolean mayLead;
     private final @Nullable AtomicInteger returning;
@@ -43,8 +43,9 @@ final class BlockingCall extends ClientCall {
     }
 
     private void wake() {
-        if (!caller.equals(Thread.currentThread())) {
-            LockSupport.unpark(caller);
+        Thread waiter = caller;
+        if (!waiter.equals(Thread.currentThread())) {
+            LockSupport.unpark(waiter);
         }
     }
 
@@ -87,6 +88,16 @@ final class BlockingCall extends ClientCall {
 
     void resume() {
         role.set(Role.WAITING);
+    }
+
+    /// Makes this thread the caller of a call whose caller is away.
+    void adopt() {
+        caller = Thread.currentThread();
+        resume();
+    }
+
+    boolean hasResult() {
+        return isDone && failure == null;
     }
 
     boolean isDone() {

@@ -195,12 +195,7 @@ final class CallClient {
         if (!call.mayLead()) {
             start(call, timeoutNanos);
         } else {
-            enqueue(call, timeoutNanos);
-            if (hasLeader.compareAndSet(false, true)) {
-                call.promote();
-            } else if (!isQuick || isFar || holds.get() > 0) {
-                sendSoon(call.startNanos);
-            }
+            enqueueToLead(call, timeoutNanos);
         }
         try {
             while (!NoInline.test(follow, call)) {
@@ -214,7 +209,27 @@ final class CallClient {
         }
     }
 
-    /// Sends a call of a quick client as far as that is possible now. Nobody need read its response before the same thread [#await]s it.
+    private void enqueueToLead(BlockingCall call, long timeoutNanos) {
+        enqueue(call, timeoutNanos);
+        if (hasLeader.compareAndSet(false, true)) {
+            call.promote();
+        } else if (!isQuick || isFar || holds.get() > 0) {
+            sendSoon(call.startNanos);
+        }
+    }
+
+    /// Makes a call of a quick client, and waits up to `nanos` for it. The call then goes on like one that was [sent ahead][#sendAhead].
+    BlockingCall callBriefly(String provider, long allocation, boolean isUpdate, ByteBuffer request, long nanos) {
+        BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, true, null);
+        enqueueToLead(call, nanos);
+        timeouts.watch(call.deadlineNanos);
+        if (!NoInline.test(follow, call)) {
+            call.deadlineNanos = call.startNanos + UNLIMITED_NANOS;
+        }
+        return call;
+    }
+
+    /// Sends a call of a quick client as far as that is possible now. Nobody need read its response before a thread [#await]s it.
     BlockingCall sendAhead(String provider, long allocation, boolean isUpdate, ByteBuffer request) {
         BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, true, null);
         call.leave();
@@ -224,7 +239,7 @@ final class CallClient {
 
     /// Waits for the response to a call that was [sent ahead][#sendAhead]. It keeps the interrupt status.
     ByteBuffer await(BlockingCall call) {
-        call.resume();
+        call.adopt();
         if (!call.isDone() && hasLeader.compareAndSet(false, true)) {
             call.promote();
         }
@@ -266,7 +281,7 @@ final class CallClient {
                 boolean _ = NoInline.test(leadFor, call);
             } else if (yields > 0) {
                 yields = yielding.tryYield() ? yields - 1 : 0;
-            } else if (isQuick || call.deadlineNanos - clock.getAsLong() > 0) {
+            } else if (call.deadlineNanos - clock.getAsLong() > 0) {
                 LockSupport.park(this);
             } else if (call.tryLeave()) {
                 break;

@@ -56,7 +56,7 @@ final class CallTimeouts {
                     leftNanos = Math.min(leftNanos, ownNanos);
                 }
             }
-            if (leftNanos != Long.MAX_VALUE) {
+            if (leftNanos < CallClient.UNLIMITED_NANOS / 2) {
                 watch(nowNanos + leftNanos);
             }
         }

@@ -217,7 +217,33 @@ public final class SessionCalls {
                 return () -> callEngine(provider, request, isUpdate, timeout);
             }
             started.increment();
-            BlockingCall call = engine.sendAhead(provider, allocation, isUpdate, request);
+            return outcomeOf(engine.sendAhead(provider, allocation, isUpdate, request));
+        }
+
+        @Override
+        public @Nullable BriefCall callEngineBriefly(String provider, ByteBuffer request, boolean isUpdate, boolean mayBeHeld, long nanos) {
+            if (entrance == null && !takesEnginesStream(request)) {
+                return null;
+            }
+            started.increment();
+            if (entrance != null) {
+                ByteBuffer response = ByteBuffer.wrap(entrance.call(allocation, request));
+                return new BriefCall(response, () -> response);
+            }
+            if (mayBeHeld) {
+                engine.beginHold();
+            }
+            try {
+                BlockingCall call = engine.callBriefly(provider, allocation, isUpdate, request, nanos);
+                return call.hasResult() ? new BriefCall(call.result(), call::result) : new BriefCall(null, outcomeOf(call));
+            } finally {
+                if (mayBeHeld) {
+                    engine.endHold();
+                }
+            }
+        }
+
+        private Supplier<ByteBuffer> outcomeOf(BlockingCall call) {
             return () -> {
                 try {
                     return engine.await(call);

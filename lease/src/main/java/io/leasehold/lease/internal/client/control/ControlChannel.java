@@ -42,6 +42,7 @@ public final class ControlChannel {
     private static final System.Logger LOG = System.getLogger(ControlChannel.class.getName());
 
     private static final int POLLS = 8;
+    private static final int ROUND_TRIP_SAMPLES = 64;
 
     private final LongAdder exchanges = new LongAdder();
     private final SessionState state;
@@ -51,6 +52,7 @@ public final class ControlChannel {
     private final AtomicInteger draining = new AtomicInteger();
     private final WorkCompletion completion = new WorkCompletion();
     private final WaitPolicy policy = new WaitPolicy();
+    private volatile long roundTripNanosMin = Long.MAX_VALUE;
 
     // Guarded by the lock.
     private final ControlPlaces places = new ControlPlaces();
@@ -63,6 +65,7 @@ public final class ControlChannel {
     /// Not `null` while requests for keys are held.
     private @Nullable Runnable activation;
     private boolean isActivating;
+    private int samples;
 
     private final ControlLine.Source source;
     private Supplier<List<Long>> riders = List::of;
@@ -295,6 +298,12 @@ public final class ControlChannel {
         } finally {
             unlock();
         }
+    }
+
+    /// The shortest time in which the node has responded; 0 before its first response.
+    public long roundTripNanos() {
+        long nanos = roundTripNanosMin;
+        return nanos == Long.MAX_VALUE ? 0 : nanos;
     }
 
     /// How many times the session has started one or more requests.
@@ -550,6 +559,11 @@ public final class ControlChannel {
         call.receivedNanos = call.exchangesClocks() ? clock.localNanos() : 0;
         state.holdings().answered(call.request(), reply);
         state.noteResponse(call.startNanos());
+        // A few samples suffice, and later requests are spared the clock.
+        if (samples < ROUND_TRIP_SAMPLES) {
+            samples++;
+            roundTripNanosMin = Math.min(roundTripNanosMin, call.elapsedNanos());
+        }
         if (reply instanceof Failed failed && failed.reason() == Reason.SESSION_ENDED) {
             // Before the caller wakes: a handle tells the end of its session from that of a lease by asking the session.
             onEnded.run();

@@ -44,7 +44,7 @@ public record OneNode(SessionCore core, boolean owned) implements SessionNodes {
 
     @Override
     public SessionNodes successor(long timeoutNanos) {
-        return new OneNode(core.life().awaitOpen(timeoutNanos), false);
+        return new OneNode(core.life().successor(timeoutNanos), false);
     }
 
     @Override

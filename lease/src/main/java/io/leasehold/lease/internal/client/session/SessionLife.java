@@ -23,9 +23,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -48,6 +51,9 @@ public final class SessionLife {
     private static final String RESTARTED = "the node was restarted: what the session had there is gone";
     private static final long MEND_PAUSE_NANOS = 1_000_000;
     private static final long CONNECT_PAUSE_NANOS = 10_000_000;
+    private static final long GRACE_NANOS = 1_000_000_000;
+    /// About as many as it takes to connect to a node and to find the leader.
+    private static final int GRACE_ROUND_TRIPS = 16;
     private static final Duration GRACE_PAUSE = Duration.ofMillis(20);
     private static final int PAUSE_GROWTH_MAX = 100;
     /// A session ends when it has been cut off for this part of the time that a request may take.
@@ -221,6 +227,10 @@ public final class SessionLife {
     /// Connects another session in place of an idle one, which has left nothing at the node. If the node is unreachable or has restarted,
     /// the session ends just as it would have while connected.
     void resume(SessionCore idle) {
+        resume(idle, Threads::await);
+    }
+
+    private void resume(SessionCore idle, Consumer<CompletableFuture<Boolean>> await) {
         while (awaitsResumption(idle)) {
             CompletableFuture<Boolean> last = Objects.requireNonNull(resuming.get());
             CompletableFuture<Boolean> next = new CompletableFuture<>();
@@ -233,7 +243,7 @@ public final class SessionLife {
                 }, Threads.upkeep("leasehold-resume")::start);
             }
             if (starts || !last.isDone()) {
-                Threads.await(starts ? next : last);
+                await.accept(starts ? next : last);
             }
         }
     }
@@ -269,6 +279,34 @@ public final class SessionLife {
             wantSuccessor();
         }
         return latest;
+    }
+
+    /// See `Session.graceNanos`.
+    public long graceNanos() {
+        return GRACE_NANOS + GRACE_ROUND_TRIPS * current().control().roundTripNanos();
+    }
+
+    /// Whether the latest session can send a request without connecting first, and knows that its node has no peers if it `mustBeAlone`.
+    public boolean isReady(boolean mustBeAlone) {
+        SessionCore core = current();
+        return core.state().isOpen() && !(mustBeAlone && binding().filter(binding ->
+                askedEpoch != core.epoch() || binding.members().hasPeersOf(core.node())).isPresent());
+    }
+
+    /// As [#awaitOpen], but it waits for an idle session to connect only up to the grace beyond `timeoutNanos`.
+    SessionCore successor(long timeoutNanos) {
+        long startNanos = SystemClock.NANOS.getAsLong();
+        resume(current(), resumed -> {
+            try {
+                Uninterruptibles.getUninterruptibly(resumed,
+                        Duration.ofNanos(timeoutNanos).plusNanos(graceNanos() - (SystemClock.NANOS.getAsLong() - startNanos)));
+            } catch (ExecutionException _) {
+                Threads.await(resumed);
+            } catch (TimeoutException e) {
+                throw NodeUnavailableException.of("node " + first().node() + " is not connected, and the client keeps trying", e);
+            }
+        });
+        return awaitOpen(timeoutNanos - (SystemClock.NANOS.getAsLong() - startNanos));
     }
 
     /// Returns an open session, and keeps the interrupt status.

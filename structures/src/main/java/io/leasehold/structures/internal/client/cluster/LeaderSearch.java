@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.Stake;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
@@ -95,6 +96,7 @@ final class LeaderSearch {
         long cluster = peers.cluster();
         byte[] request = new Request(cluster, group, body, premise).encode();
         boolean asksFirst = request.length > UNASKED_BYTES_MAX;
+        boolean wasRaised = Stake.isAnyRaised();
         while (isGone.state() != Future.State.SUCCESS || !isGone.resultNow()) {
             if (cluster != peers.cluster() && !isInDoubt) {
                 // The session has found out its cluster, or has gone on to that cluster's replacement, before this client's first response.
@@ -135,6 +137,7 @@ final class LeaderSearch {
             } catch (RuntimeException e) {
                 throw isInDoubt ? inDoubt(String.valueOf(e.getMessage()), e) : e;
             }
+            Stake.lower(wasRaised || isInDoubt);
             tried.add(node);
             node = next(hint);
         }

@@ -18,6 +18,7 @@ import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.Stake;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -232,9 +233,12 @@ public final class Peers {
     Response callLeader(int node, int group, byte[] request, Duration timeout, RetryDeadline deadline) {
         // The question takes the second half, so a silent node costs no more than `timeout`.
         Duration half = timeout.dividedBy(2).plusNanos(1);
-        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, half,
-                () -> deadline.isOver() || !mayLead(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
-                        : Comparators.min(half, deadline.remaining())));
+        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> {
+            Stake.raise();
+            return callBySession(node, link, bytes, half,
+                    () -> deadline.isOver() || !mayLead(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
+                            : Comparators.min(half, deadline.remaining()));
+        });
     }
 
     /// Whether the node may still lead the group. It asks on the link that carries the request, since only that link's health matters.

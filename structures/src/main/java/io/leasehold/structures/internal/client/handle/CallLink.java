@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.nio.ByteBuffer;
@@ -180,6 +181,21 @@ public final class CallLink {
     /// @param waitsForMemory whether its outcome is that of [#callForMemory], or that of [#call]
     public SentCall sendAhead(ByteBuffer request, boolean isUpdate, boolean waitsForMemory) {
         return Objects.requireNonNull(route).sendAhead(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY, waitsForMemory);
+    }
+
+    /// Whether a [complete][#isComplete] node would get an update at once, without any request before it.
+    public boolean isWarm() {
+        return route != null && route.isWarm();
+    }
+
+    /// Begins a [#call] on a [warm][#isWarm] link; `null` if it has sent nothing. A request that the node declines has no outcome.
+    public @Nullable Begun<ByteBuffer> begin(ByteBuffer request, boolean isUpdate) {
+        return Objects.requireNonNull(route).begin(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY);
+    }
+
+    /// As [#begin], for a [#newWait].
+    public @Nullable Begun<ByteBuffer> beginToWait(ByteBuffer request) {
+        return Objects.requireNonNull(route).begin(request, StructureCalls.WAIT);
     }
 
     /// As [#newRequest] for an update that a [complete][#isComplete] node may hold back for so long, until it would have an effect.

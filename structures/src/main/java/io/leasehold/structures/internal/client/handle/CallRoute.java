@@ -11,8 +11,11 @@ import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -177,11 +180,43 @@ final class CallRoute {
                 : new BlockedCallRetry(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
     }
 
+    /// See [CallLink#isWarm].
+    boolean isWarm() {
+        return isComplete && isOpen() && skipped.get() <= 0 && !memory.isReadOnly() && !isSilent();
+    }
+
+    /// See [CallLink#begin].
+    @Nullable Begun<ByteBuffer> begin(ByteBuffer request, byte type) {
+        CallLanes.Lane lane = writes(type) ? lanes.tryTakeSpare() : null;
+        if (writes(type) && lane == null) {
+            return null;
+        }
+        long number = putHeader(request, type);
+        ResidentCaller.BriefCall sent = null;
+        try {
+            sent = caller.callEngineBriefly(StructureCalls.PROVIDER, lane == null ? request : lane.stamp(request), writes(type),
+                    type == StructureCalls.WAIT, TimedCalls.SLICE_NANOS);
+        } finally {
+            if (sent == null && lane != null) {
+                lanes.give(lane);
+            }
+        }
+        if (sent == null) {
+            return null;
+        }
+        Supplier<ByteBuffer> outcome = sent.outcome();
+        return new Begun<>(sent.response() != null, writes(type), () -> {
+            ByteBuffer response = checked(await(outcome, request, lane, true), number);
+            return isDone(response) ? response.position(1) : null;
+        });
+    }
+
     /// See [CallLink#sendAhead].
     SentCall sendAhead(ByteBuffer request, byte type, boolean waitsForMemory) {
         if (writes(type)) {
             prepareUpdate();
             requireRecentResponse();
+            Stake.raise();
         }
         CallLanes.Lane lane = writes(type) ? lanes.tryTakeSpare() : null;
         if (writes(type) && lane == null) {
@@ -256,10 +291,19 @@ final class CallRoute {
     private ByteBuffer update(ByteBuffer request) {
         requireRecentResponse();
         CallLanes.Lane lane = lanes.take();
+        boolean wasRaised = Stake.isAnyRaised();
         try {
-            return send(lane.stamp(request));
+            Stake.raise();
+            ByteBuffer response = send(lane.stamp(request));
+            if (!isDone(response) && statusOf(response) != StructureCalls.IN_DOUBT) {
+                Stake.lower(wasRaised);
+            }
+            return response;
         } catch (OutcomeUnknownException e) {
             return repeat(request, e);
+        } catch (LeaseException e) {
+            Stake.lower(wasRaised);
+            throw e;
         } finally {
             lanes.give(lane);
         }
@@ -268,15 +312,16 @@ final class CallRoute {
     /// Probes a node that has been silent for too long. During an outage, or after a pause of this process, an update thus fails without
     /// effect instead of ending in doubt.
     private void requireRecentResponse() {
-        if (caller.silenceNanos() <= silenceNanosMax) {
-            return;
-        }
-        long nowNanos = memory.clock().getAsLong();
-        if (nowNanos - probedNanos >= WRITER_SILENCE_NANOS_MAX) {
+        if (isSilent()) {
+            long nowNanos = memory.clock().getAsLong();
             ByteBuffer _ = caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1).put(StructureCalls.VERSION), false,
                     CALL_TIMEOUT);
             probedNanos = nowNanos;
         }
+    }
+
+    private boolean isSilent() {
+        return caller.silenceNanos() > silenceNanosMax && memory.clock().getAsLong() - probedNanos >= WRITER_SILENCE_NANOS_MAX;
     }
 
     private ByteBuffer send(ByteBuffer request) {

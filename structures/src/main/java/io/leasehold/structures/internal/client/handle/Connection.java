@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A client's own session, which it connects when it first needs it. With a listener, it stays connected to each node. Thread-safe.
-public final class Connection {
+public final class Connection implements Supplier<Session> {
     private static final System.Logger LOG = System.getLogger(Connection.class.getName());
     private static final Duration WATCH_RETRY = Duration.ofMillis(500);
 
@@ -42,7 +42,13 @@ public final class Connection {
         this.listener = listener;
     }
 
-    public Session session() {
+    /// The session, unless it has yet to be connected.
+    public @Nullable Session peek() {
+        return session;
+    }
+
+    @Override
+    public Session get() {
         Session known = session;
         if (known != null) {
             return known;

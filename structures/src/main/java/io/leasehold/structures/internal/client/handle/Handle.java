@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -197,6 +198,42 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
                 used.set(next);
                 return apply(next, argument, step);
             });
+        }
+    }
+
+    /// Begins `step` on the present attachment, if there is one. A failure without effect leaves the operation to [#call].
+    public <T> @Nullable Begun<T> begin(Function<E, @Nullable Begun<T>> step) {
+        HeapAttachment<E> attachment = current;
+        if (!attachment.enter()) {
+            return null;
+        }
+        Begun<T> begun = null;
+        try {
+            begun = step.apply(attachment.noteUse().engine);
+        } catch (LeaseException e) {
+            requireNoEffect(e);
+        } finally {
+            if (begun == null) {
+                attachment.leave();
+            }
+        }
+        return begun == null ? null : finishingOn(attachment, begun);
+    }
+
+    private <T> Begun<T> finishingOn(HeapAttachment<E> attachment, Begun<T> begun) {
+        return new Begun<>(begun.isDone(), begun.isUpdate(), () -> {
+            try {
+                return this.<Begun<T>, @Nullable T>apply(attachment, begun, (_, step) -> step.outcome().get());
+            } catch (LeaseException e) {
+                requireNoEffect(e);
+                return null;
+            }
+        });
+    }
+
+    private static void requireNoEffect(LeaseException failure) {
+        if (failure.effect() == LeaseException.Effect.UNKNOWN) {
+            throw failure;
         }
     }
 

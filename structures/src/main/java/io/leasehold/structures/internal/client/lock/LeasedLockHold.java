@@ -101,6 +101,15 @@ public final class LeasedLockHold implements Hold {
         return contendOffCarrier(new Cells(part, () -> memory, lifeAt(part)), timeout, wallClock);
     }
 
+    /// Takes a connected node's own lock if it is free, and waits up to `timeoutNanos` for the one response. A later grant goes back.
+    public static Optional<LeasedLockHold> beginIfFree(Session node, String name, long timeoutNanos, InstantSource wallClock) {
+        Duration life = lifeAt(node);
+        FoundLock<Lease> found = node.takeFreeLockWithin(timeoutNanos, name, 0, termWithin(life), life, micros(wallClock.instant()));
+        Lease taken = found == null ? null : found.lease();
+        return found == null || taken == null ? Optional.empty()
+                : Optional.of(start(new Cells(node, found.memory(), life), taken, found.token(), !found.hasPeers()));
+    }
+
     private static Duration lifeAt(Session node) {
         return Comparators.min(LIFE, node.maxTerm());
     }

@@ -1,22 +1,15 @@
 package io.leasehold.structures.internal.client.lock;
 
-import com.google.common.base.Throwables;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NodeUnavailableException;
-import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /// Makes one acquisition of a lock on a durable cluster, through all its attempts. Not thread-safe.
@@ -81,28 +74,8 @@ public final class LockAcquisition {
         holder = locks.newHolder();
     }
 
-    /// Tries to begin a hold, for up to `timeout` and a short time at most, unless it has to wait for a leader. No attempt may follow one
-    /// that was cancelled.
-    public Optional<Hold> attempt(Duration timeout, BooleanSupplier isCancelled) {
-        // The search for a leader cannot be interrupted.
-        CompletableFuture<Optional<Hold>> begun =
-                CompletableFuture.supplyAsync(() -> attempt(timeout), Threads.waiter("leasehold-lock-attempt")::start);
-        while (true) {
-            try {
-                return Uninterruptibles.getUninterruptibly(begun, LeasedLockHold.WAIT);
-            } catch (ExecutionException e) {
-                Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
-                throw new IllegalStateException(e);
-            } catch (TimeoutException _) {
-                if (isCancelled.getAsBoolean()) {
-                    CompletableFuture<Void> _ = begun.thenAccept(late -> late.ifPresent(Hold::end));
-                    return Optional.empty();
-                }
-            }
-        }
-    }
-
-    private Optional<Hold> attempt(Duration timeout) {
+    /// Tries to begin a hold, for up to `timeout` and a short time at most, unless it has to wait for a leader.
+    public Optional<Hold> attempt(Duration timeout) {
         try {
             return step(timeout);
         } catch (NodeUnavailableException e) {

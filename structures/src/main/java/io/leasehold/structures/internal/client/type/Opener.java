@@ -6,6 +6,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.handle.Connection;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -13,6 +14,7 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -107,6 +109,17 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     public Session session() {
         return connection.get();
+    }
+
+    /// As [#session], but `null` if that would have to connect first.
+    public @Nullable Session peekSession() {
+        return connection instanceof Connection lazy ? lazy.peek() : session();
+    }
+
+    /// See [Session#graceNanos].
+    public long graceNanos() {
+        Session known = peekSession();
+        return known == null ? TimedCalls.UNCONNECTED_GRACE_NANOS : known.graceNanos();
     }
 
     public Heaps heaps() {

@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -78,10 +80,21 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
         if (operation.needsUpgrade() && !link.isCurrent()) {
             throw WorkStore.needsUpgrade(what);
         }
+        return resultOf(operation, link.insist(what, requestOf(operation), !operation.isQuery()));
+    }
+
+    private @Nullable Begun<WorkResult> begin(WorkOperation update) {
+        Begun<ByteBuffer> begun = link.isWarm() ? link.begin(requestOf(update), true) : null;
+        return begun == null ? null : begun.then(results -> resultOf(update, results));
+    }
+
+    private static ByteBuffer requestOf(WorkOperation operation) {
         byte[] bytes = operation.encode();
-        boolean isUpdate = !operation.isQuery();
-        WorkResult result = Decoder.read(link.insist(what, CallLink.newRequest(isUpdate, bytes.length).put(bytes), isUpdate),
-                WorkResult::decode);
+        return CallLink.newRequest(!operation.isQuery(), bytes.length).put(bytes);
+    }
+
+    private WorkResult resultOf(WorkOperation operation, ByteBuffer results) {
+        WorkResult result = Decoder.read(results, WorkResult::decode);
         if (operation instanceof WorkOperation.Receive receive && result instanceof WorkResult.Idle(long dueMicros, long nowMicros)) {
             long waitNanos = Math.min(WATCH_NANOS_MAX, TimeUnit.MICROSECONDS.toNanos(dueMicros - nowMicros));
             idle.put(receive.isDead(), new Idle(dueMicros, memory.clock().getAsLong() + waitNanos));
@@ -117,6 +130,13 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
         @Override
         public <T extends @Nullable Object> T apply(Function<Target, T> use) {
             return calls.onHandle(handle -> use.apply(new OnHandle(handle)));
+        }
+
+        @Override
+        public <T> @Nullable Begun<T> begin(WorkOperation update, BiFunction<WorkStore.Target, WorkResult, T> use) {
+            Handle<WorkEngine> handle = calls.handle();
+            Begun<WorkResult> begun = handle.begin(engine -> engine.begin(update));
+            return begun == null ? null : begun.then(result -> use.apply(new OnHandle(handle), result));
         }
 
         @Override

@@ -4,7 +4,9 @@ import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
+import io.leasehold.structures.internal.retry.Begun;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,13 @@ public interface WorkStore extends Share.Store {
 
     /// Applies `use` to the queue, and again to the next one if it has to be re-created.
     <T extends @Nullable Object> T apply(Function<Target, T> use);
+
+    /// Begins an update on this thread; `null` if it has sent nothing.
+    ///
+    /// @param use gets the result, and must not wait
+    default <T> @Nullable Begun<T> begin(WorkOperation update, BiFunction<Target, WorkResult, T> use) {
+        return null;
+    }
 
     /// Reads the settings.
     WorkShape shape();

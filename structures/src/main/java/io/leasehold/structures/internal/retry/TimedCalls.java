@@ -1,0 +1,204 @@
+package io.leasehold.structures.internal.retry;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rdma.internal.shared.Threads;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Ends the calls of one handle by their time or after an interrupt, plus a grace, whatever their attempts wait for. Thread-safe.
+///
+/// An attempt cannot be cut short: it may hold what other callers need, and only its end tells what it has taken. So it runs on a worker,
+/// and the caller leaves it there. The worker then gives back what comes too late. An attempt of one round trip is [Begun] by the caller,
+/// and needs a worker only if the response is slow.
+public final class TimedCalls {
+    /// How long a caller waits for a [Begun] attempt, and how often it looks whether it should leave.
+    public static final long SLICE_NANOS = 100_000_000;
+    /// The grace of a client that knows nothing of its distance yet.
+    public static final long UNCONNECTED_GRACE_NANOS = 1_000_000_000;
+    /// A healthy attempt with nothing at stake waits at a node for less. Its caller should find it over after a cancellation.
+    private static final long CANCELLED_NANOS = 3 * SLICE_NANOS;
+    /// While so many attempts outlive their callers, no further one begins.
+    private static final int LEFT_MAX = 8;
+    private static final System.Logger LOG = System.getLogger(TimedCalls.class.getName());
+
+    private final String what;
+    private final Threads.Starter workers;
+    private final LongSupplier clock;
+    private final LongSupplier graceNanos;
+    /// The attempts whose callers have left. Each future completes when its result has gone back.
+    private final Map<Stake, CompletableFuture<?>> left = new ConcurrentHashMap<>();
+
+    /// @param what the calls, for messages
+    /// @param graceNanos gives `Session.graceNanos`, and must not wait
+    public TimedCalls(String what, Threads.Starter workers, LongSupplier clock, LongSupplier graceNanos) {
+        this.what = what;
+        this.workers = workers;
+        this.clock = clock;
+        this.graceNanos = graceNanos;
+    }
+
+    /// Begins a call on this thread.
+    ///
+    /// @param isCancelled whether the caller should leave before its time; only this thread asks it
+    public Call begin(long timeoutNanos, BooleanSupplier isCancelled) {
+        return new Call(timeoutNanos, isCancelled);
+    }
+
+    /// Waits up to `timeout` until the attempts that callers have left have given back what they took.
+    public void awaitLeft(Duration timeout) {
+        try {
+            Uninterruptibles.getUninterruptibly(endOfStakes(), Durations.nanos(timeout), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            // Their callers have been told that the outcome is unknown.
+        }
+    }
+
+    private CompletableFuture<?> endOfStakes() {
+        return CompletableFuture.allOf(left.entrySet().stream().filter(one -> one.getKey().isRaised()).map(Map.Entry::getValue)
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /// One call, through all its attempts. Not thread-safe.
+    public final class Call {
+        private final long startNanos = clock.getAsLong();
+        private final long timeoutNanos;
+        private final BooleanSupplier isCancelled;
+        /// How much of the grace is spent. It grows by slices, so that a pause of this process does not use it up.
+        private long overrunNanos;
+
+        private Call(long timeoutNanos, BooleanSupplier isCancelled) {
+            this.timeoutNanos = timeoutNanos;
+            this.isCancelled = isCancelled;
+        }
+
+        /// Negative when the time is over.
+        public long leftNanos() {
+            return timeoutNanos - (clock.getAsLong() - startNanos);
+        }
+
+        public long graceNanos() {
+            return graceNanos.getAsLong();
+        }
+
+        /// Whether attempts have taken so much of the grace that no last one should follow.
+        public boolean isOverrun() {
+            return overrunNanos > SLICE_NANOS;
+        }
+
+        /// Runs an attempt on a worker, and keeps the interrupt status.
+        ///
+        /// @param giveBack gets a result that comes after the caller has left, on the worker
+        /// @throws NodeUnavailableException if the caller leaves, and the attempt has no lasting effect
+        /// @throws OutcomeUnknownException if the caller leaves while something is at [Stake]
+        public <T> T attempt(Supplier<T> whole, Consumer<T> giveBack) {
+            return attempt(() -> null, whole, giveBack);
+        }
+
+        /// As [#attempt(Supplier, Consumer)], after a try on this thread.
+        ///
+        /// @param quick waits for no longer than the grace; it gives `null` if there was no effect, and `whole` has to run
+        public <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack) {
+            if (!left.isEmpty()) {
+                awaitTurn();
+            }
+            long beganNanos = clock.getAsLong();
+            Begun<T> begun = quick.get();
+            T result = begun != null && begun.isDone() ? begun.outcome().get() : null;
+            if (result != null) {
+                return result;
+            }
+            long spentNanos = clock.getAsLong() - beganNanos;
+            long lateNanos = isCancelled.getAsBoolean() ? spentNanos : Math.min(spentNanos, -leftNanos());
+            overrunNanos += Math.clamp(lateNanos, 0, Math.max(0, graceNanos() - overrunNanos - SLICE_NANOS));
+            if (begun == null || begun.isDone()) {
+                return handOver(new Stake(false), whole, giveBack);
+            }
+            return handOver(new Stake(begun.isUpdate()), () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
+                Stake.lower(false);
+                return whole.get();
+            }), giveBack);
+        }
+
+        /// An attempt must not overtake an element that is about to arrive, or to go back.
+        private void awaitTurn() {
+            Stake none = new Stake(false);
+            CompletableFuture<?>[] all = left.values().toArray(CompletableFuture<?>[]::new);
+            if ((all.length >= LEFT_MAX && !await(CompletableFuture.anyOf(all), none)) || !await(endOfStakes(), none)) {
+                throw failure(false);
+            }
+        }
+
+        private <T> T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack) {
+            CompletableFuture<T> outcome = new CompletableFuture<>();
+            CompletableFuture<?> over = new CompletableFuture<>();
+            workers.start(() -> {
+                try {
+                    T result = stake.run(attempt);
+                    if (!outcome.complete(result)) {
+                        giveBack.accept(result);
+                    }
+                } catch (RuntimeException | Error e) {
+                    if (!outcome.completeExceptionally(e)) {
+                        LOG.log(System.Logger.Level.DEBUG, what + " has failed after its caller left", e);
+                    }
+                } finally {
+                    over.complete(null);
+                }
+            });
+            if (await(outcome, stake) || !outcome.cancel(false)) {
+                return Threads.await(outcome);
+            }
+            boolean isAtStake = stake.leave();
+            left.put(stake, over);
+            CompletableFuture<?> _ = over.thenRun(() -> left.remove(stake));
+            throw failure(isAtStake);
+        }
+
+        /// Returns false if the caller has to leave before `end` is done.
+        private boolean await(CompletableFuture<?> end, Stake stake) {
+            while (!end.isDone()) {
+                boolean leavesEarly = isCancelled.getAsBoolean();
+                long leftNanos = leavesEarly ? 0 : leftNanos();
+                long spareNanos = (leavesEarly && !stake.isRaised() ? CANCELLED_NANOS : graceNanos()) - overrunNanos;
+                if (leftNanos <= 0 && spareNanos <= 0) {
+                    return false;
+                }
+                long sliceNanos = Math.min(SLICE_NANOS, leftNanos > 0 ? leftNanos : spareNanos);
+                if (!awaitSlice(end, sliceNanos) && leftNanos <= 0) {
+                    overrunNanos += sliceNanos;
+                }
+            }
+            return true;
+        }
+
+        private RuntimeException failure(boolean isAtStake) {
+            String ended = what + " gave up after " + (clock.getAsLong() - startNanos) / 1_000_000 + " ms";
+            return isAtStake ? OutcomeUnknownException.of(ended + ", and may yet take effect: its node has not responded. What is taken for"
+                    + " it goes back if the response still comes", null)
+                    : NodeUnavailableException.of(ended + " and had no effect; try again. The cause: its node is unreachable, too slow or"
+                            + " short of memory", null);
+        }
+    }
+
+    private static boolean awaitSlice(CompletableFuture<?> end, long nanos) {
+        try {
+            Uninterruptibles.getUninterruptibly(end, nanos, TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            // The state of the future tells the outcome.
+        }
+        return end.isDone();
+    }
+}
