@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static io.leasehold.structures.internal.client.async.AcceptedWork.issuing;
 
 import io.leasehold.structures.internal.client.async.AcceptedWork;
+import io.leasehold.structures.internal.client.async.AsyncOperation;
 import io.leasehold.structures.internal.client.queue.async.QueuePipeline;
 import io.leasehold.structures.internal.retry.Durations;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A [RemoteQueue] whose methods return at once and answer by a future.
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// *Order.* What one thread issues on this handle takes effect in that order. An operation that waits, for an element or for room, holds up
 /// only the later ones at its own end of the queue. A blocking call does not wait for them: join the futures that it has to follow. After a
 /// failure without effect the later operations go on. If a put ends in doubt, the puts that are then pending fail without effect.
+///
+/// *Timed operations* end as those of a [RemoteQueue] do, and up to a quarter of a second later.
 ///
 /// *Bounds* are those of [AsyncRemoteHashMap]. [RemoteQueue#close()] fails the operations that wait for an element, and waits for the rest.
 ///
@@ -31,12 +35,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <E> the elements
 public final class AsyncRemoteQueue<E> {
+    private static final long FOR_EVER_NANOS = Durations.nanos(Duration.ofNanos(Long.MAX_VALUE));
+
     private final RemoteQueue<E> queue;
     private final QueuePipeline<E> pipeline;
     private final AcceptedWork work;
     private final boolean waits;
+    private final LongSupplier graceNanos;
 
-    AsyncRemoteQueue(RemoteQueue<E> queue, QueuePipeline<E> pipeline, AcceptedWork work, boolean waits) {
+    AsyncRemoteQueue(RemoteQueue<E> queue, QueuePipeline<E> pipeline, AcceptedWork work, boolean waits, LongSupplier graceNanos) {
+        this.graceNanos = graceNanos;
         this.queue = queue;
         this.pipeline = pipeline;
         this.work = work;
@@ -45,23 +53,27 @@ public final class AsyncRemoteQueue<E> {
 
     /// See [AsyncRemoteHashMap#waitingForRoom()]. That room is the handle's, and not the queue's.
     public AsyncRemoteQueue<E> waitingForRoom() {
-        return new AsyncRemoteQueue<>(queue, pipeline, work, true);
+        return new AsyncRemoteQueue<>(queue, pipeline, work, true, graceNanos);
     }
 
     /// As [RemoteQueue#offer(Object)].
     public CompletableFuture<Boolean> offer(E element) {
-        return offer(element, Duration.ZERO);
+        return offer(element, 0, AsyncOperation.UNTIMED);
     }
 
     /// As [RemoteQueue#put(Object)].
     public CompletableFuture<Boolean> put(E element) {
-        return offer(element, Duration.ofNanos(Long.MAX_VALUE));
+        return offer(element, FOR_EVER_NANOS, AsyncOperation.UNTIMED);
     }
 
     /// As [RemoteQueue#offer(Object, long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<Boolean> offer(E element, Duration timeout) {
-        long nanos = Durations.nanos(timeout);
-        return work.issuingWrite(() -> pipeline.offer(Objects.requireNonNull(element, "a queue takes no null"), nanos, waits), waits);
+        return offer(element, Durations.nanos(timeout), graceNanos.getAsLong());
+    }
+
+    private CompletableFuture<Boolean> offer(E element, long nanos, long grace) {
+        return work.issuingWrite(() -> pipeline.offer(Objects.requireNonNull(element, "a queue takes no null"), nanos, grace, waits),
+                waits);
     }
 
     /// As [RemoteQueue#addAll(Collection)].
@@ -72,17 +84,17 @@ public final class AsyncRemoteQueue<E> {
 
     /// As [RemoteQueue#poll()].
     public CompletableFuture<@Nullable E> poll() {
-        return poll(Duration.ZERO);
+        return pipeline.poll(0, AsyncOperation.UNTIMED, waits);
     }
 
     /// As [RemoteQueue#take()].
     public CompletableFuture<@Nullable E> take() {
-        return poll(Duration.ofNanos(Long.MAX_VALUE));
+        return pipeline.poll(FOR_EVER_NANOS, AsyncOperation.UNTIMED, waits);
     }
 
     /// As [RemoteQueue#poll(long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<@Nullable E> poll(Duration timeout) {
-        return pipeline.poll(Durations.nanos(timeout), waits);
+        return pipeline.poll(Durations.nanos(timeout), graceNanos.getAsLong(), waits);
     }
 
     /// As [RemoteQueue#drainTo(Collection, int)], to a list.
@@ -95,7 +107,7 @@ public final class AsyncRemoteQueue<E> {
         long nanos = Durations.nanos(timeout);
         return issuing(() -> {
             queue.requireAcknowledged();
-            return pipeline.<Delivery<E>>receive(nanos, Delivery::new, Delivery::release, waits);
+            return pipeline.<Delivery<E>>receive(nanos, graceNanos.getAsLong(), Delivery::new, Delivery::release, waits);
         });
     }
 }

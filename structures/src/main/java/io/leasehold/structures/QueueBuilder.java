@@ -99,6 +99,6 @@ public final class QueueBuilder<E> {
     /// @throws IllegalArgumentException if the queue exists with another codec, or with another delivery or size of segments than is stated
     public RemoteQueue<E> open() {
         return client.own(new RemoteQueue<>(name, QueueType.TYPE.open(opener, name, codec, options, path, stated, settings), codec,
-                options));
+                options, opener::graceNanos));
     }
 }

@@ -237,8 +237,11 @@ public final class RemoteLock implements Lock, RemoteStructure {
                 if (begun == null) {
                     return null;
                 }
-                return !mustBeAlone || (begun.hasFoundNodeAlone() && own.isReady(true)) ? Begun.done(Optional.of(begun))
-                        : new Begun<>(false, false, () -> keepIfAlone(begun, Stake::isLeft) ? Optional.of(begun) : null);
+                if (!mustBeAlone || (begun.hasFoundNodeAlone() && own.isReady(true))) {
+                    return Begun.done(Optional.of(begun));
+                }
+                Supplier<@Nullable Optional<? extends Hold>> kept = () -> keepIfAlone(begun, Stake::isLeft) ? Optional.of(begun) : null;
+                return new Begun<>(false, false, kept);
             } catch (LeaseException _) {
                 // The full attempt knows which failures pass.
                 return null;

@@ -6,6 +6,7 @@ import com.google.common.collect.Streams;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.async.HeapShare;
 import io.leasehold.structures.internal.client.handle.Closing;
@@ -23,7 +24,10 @@ import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.retry.TimedCalls;
+import io.leasehold.structures.internal.retry.TimedCalls.Call;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -39,6 +43,8 @@ import java.util.Spliterators;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -75,7 +81,12 @@ import org.jspecify.annotations.Nullable;
 /// *Rights.* A principal whom the node's policy gives READ alone can open, peek, count and iterate. Putting, taking and removing throw
 /// [io.leasehold.lease.AccessDeniedException] for it.
 ///
-/// *Interruption* ends only waiting. If the element was already taken, it is returned and the thread stays interrupted.
+/// *Timed calls* end by their time plus a *grace*, also if the node hangs: a second, and 16 round trips to the node. They then throw
+/// [OutcomeUnknownException] if a request to put or take is in flight, and else [io.leasehold.lease.NodeUnavailableException]. An element
+/// that arrives later goes back to the head of the queue. The codec may run on a thread of the library.
+///
+/// *Interruption* ends a call within the grace. If the element has arrived by then, it is returned and the thread stays interrupted. The
+/// thread also stays so if the call ends in doubt.
 ///
 /// *Equality.* `contains`, `remove` and their bulk forms match elements that are `equals` or have the same encoding.
 ///
@@ -91,6 +102,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final TimeLimit limit;
     private final Blocking consumers;
     private final Blocking producers;
+    private final TimedCalls takes;
+    private final TimedCalls puts;
     private final QueueSearch<E> search;
     private final QueueShape shape;
     private final Undelivered<E> undelivered;
@@ -99,7 +112,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private final Supplier<AsyncRemoteQueue<E>> async;
     private volatile boolean isClosed;
 
-    RemoteQueue(String name, Share<QueueStore<E>> share, Codec<E> codec, QueueOptions options) {
+    RemoteQueue(String name, Share<QueueStore<E>> share, Codec<E> codec, QueueOptions options, LongSupplier graceNanos) {
         this.name = name;
         this.share = share;
         store = share.get();
@@ -107,12 +120,17 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         shape = store.shape();
         consumers = store.consumers();
         producers = store.producers();
+        // Without a session there is no node to wait for.
+        Threads.Starter workers = consumers.waiters() == null ? Runnable::run : Threads.task("leasehold-attempt");
+        takes = new TimedCalls("taking from queue '" + name + "'", workers, consumers.clock(), graceNanos);
+        puts = new TimedCalls("putting into queue '" + name + "'", workers, producers.clock(), graceNanos);
         undelivered = new Undelivered<>(name, store);
         returned = undelivered.elements();
         search = new QueueSearch<>(store, returned, codec);
         work = new AcceptedWork("queue '" + name + "'", limit, store.pacing(), HeapShare.OF_PROCESS);
         async = Suppliers.memoize(() -> new AsyncRemoteQueue<>(this, new QueuePipeline<>(work,
-                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true))), work, false));
+                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true))), work, false,
+                graceNanos));
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.
@@ -160,8 +178,55 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     private boolean offerUntil(E element, long patienceNanos) throws InterruptedException {
         Objects.requireNonNull(element, "a queue takes no null");
-        Boolean isPut = producers.await(patienceNanos, () -> tryOffer(element, patienceNanos == 0));
-        return isPut != null;
+        return await(producers, puts, patienceNanos, call -> call.attempt(() -> store.beginPut(element),
+                () -> put(List.of(element), waits(call)), _ -> { }) ? Boolean.TRUE : null) != null;
+    }
+
+    /// Makes attempts until one gives a result, the time is over, or the thread is interrupted.
+    private <T> @Nullable T await(Blocking line, TimedCalls calls, long nanos, Function<Call, @Nullable T> attempt)
+            throws InterruptedException {
+        Call call = calls.begin(nanos, Thread.currentThread()::isInterrupted);
+        return line.await(nanos, () -> {
+            requireOpen();
+            return call.isOverrun() ? null : attempt.apply(call);
+        });
+    }
+
+    /// Whether an attempt waits for an unreachable node, which a caller with some time does itself.
+    ///
+    /// @param call `null` for a method that takes no time and heeds no interrupt, here and below
+    private static boolean waits(@Nullable Call call) {
+        return call == null || call.timeoutNanos() == 0;
+    }
+
+    /// Takes up to `most` elements in one attempt of a timed call.
+    private Claims<E> takeFor(Call call, int most, boolean waits, long waitNanos) {
+        Claims<E> claims = new Claims<>(store, waitNanos);
+        return call.attempt(() -> claims.beginTake(most), () -> {
+            int kept = 0;
+            try {
+                claims.take(most, waits);
+                kept = Math.min(most, claims.taken().size());
+                return claims;
+            } finally {
+                if (!shape.isAcknowledged()) {
+                    List<Taken<E>> rest = claims.taken().subList(kept, claims.taken().size());
+                    undelivered.giveBack(List.copyOf(rest));
+                    rest.clear();
+                }
+            }
+        }, late -> settle(late, 0));
+    }
+
+    /// Acknowledges the first elements, and gives the others back.
+    private void settle(Claims<E> claims, int delivered) {
+        List<Taken<E>> taken = claims.taken();
+        if (shape.isAcknowledged()) {
+            claims.acknowledge(taken.subList(0, delivered));
+            claims.release(taken.subList(delivered, taken.size()));
+        } else {
+            undelivered.giveBack(taken.subList(delivered, taken.size()));
+        }
     }
 
     /// Adds elements in their order, with a call for every 1,024, or a one-sided round trip for every 64.
@@ -198,44 +263,46 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
     }
 
-    /// One attempt of a call that waits for room; `null` if there is none.
-    private @Nullable Boolean tryOffer(E element, boolean waits) {
-        return put(List.of(element), waits) ? Boolean.TRUE : null;
-    }
-
     /// Takes the first element; `null` if the queue is empty. With [DeliveryMode#ACKNOWLEDGED], as [#receive] and
     /// [Delivery#acknowledge].
     @Override
     public @Nullable E poll() {
-        return attempt(true, 0);
+        requireOpen();
+        return attempt(null);
     }
 
-    /// @param waits whether to wait for an unreachable node, which a caller with a timeout does itself
-    /// @param waitNanos how long the caller is going to wait for an element
-    private @Nullable E attempt(boolean waits, long waitNanos) {
-        requireOpen();
+    private @Nullable E attempt(@Nullable Call call) {
         if (shape.isAcknowledged()) {
-            return receiveAndAcknowledge(waits);
+            return receiveAndAcknowledge(call);
         }
         Taken<E> kept = returned.poll();
-        return kept != null ? kept.get() : takeOne(waits, waitNanos);
+        if (kept != null || call == null) {
+            return kept != null ? kept.get() : takeOne();
+        }
+        List<Taken<E>> taken = takeFor(call, 1, waits(call), call.timeoutNanos()).taken();
+        return taken.isEmpty() ? null : taken.getFirst().get();
     }
 
     /// What is only received comes back if this process dies before the caller has it.
-    private @Nullable E receiveAndAcknowledge(boolean waits) {
+    private @Nullable E receiveAndAcknowledge(@Nullable Call call) {
         RetryBudget budget = limit.budget(store.pacing(), "taking an element");
-        Delivery<E> delivery = receive(waits);
-        while (delivery != null && !delivery.acknowledge()) {
+        for (Claims<E> claims = claim(call); !claims.taken().isEmpty(); claims = claim(call)) {
+            // It must not acknowledge what it cannot return.
+            E element = claims.taken().getFirst().get();
+            QueueStore.Claim claim = claims.claimOn(claims.taken().getFirst());
+            // A caller that cannot wait for the acknowledgement gets the element, which is then delivered twice at worst.
+            if (call == null ? claim.acknowledge() : !Boolean.FALSE.equals(call.finish(claim::beginAcknowledge, claim::acknowledge))) {
+                return element;
+            }
             budget.lostRace();
-            delivery = receive(waits);
         }
-        return delivery == null ? null : delivery.value();
+        return null;
     }
 
-    private @Nullable E takeOne(boolean waits, long waitNanos) {
+    private @Nullable E takeOne() {
         List<Taken<E>> taken = new ArrayList<>(1);
         try {
-            store.taker(waitNanos).take(1, waits, taken);
+            store.taker().take(1, true, taken);
         } catch (OutcomeUnknownException e) {
             undelivered.giveBack(taken);
             throw e;
@@ -250,15 +317,13 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Takes the first element, waiting for one as long as it takes.
     @Override
     public E take() throws InterruptedException {
-        E element = consumers.await(Long.MAX_VALUE, () -> attempt(false, Long.MAX_VALUE));
-        return Objects.requireNonNull(element);
+        return Objects.requireNonNull(await(consumers, takes, Long.MAX_VALUE, this::attempt));
     }
 
     /// Takes the first element, waiting for one for the time given.
     @Override
     public @Nullable E poll(long timeout, TimeUnit unit) throws InterruptedException {
-        long nanos = Durations.nanos(timeout, unit);
-        return consumers.await(nanos, () -> attempt(timeout <= 0, nanos));
+        return await(consumers, takes, Durations.nanos(timeout, unit), this::attempt);
     }
 
     /// Receives the first element for processing, waiting for one for the time given; `null` if there was none. Elements that
@@ -266,13 +331,13 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     ///
     /// @throws IllegalStateException if the queue's delivery is not [DeliveryMode#ACKNOWLEDGED]
     public @Nullable Delivery<E> receive(Duration timeout) throws InterruptedException {
-        return consumers.await(Durations.nanos(timeout), () -> receive(!timeout.isPositive()));
+        return decoded(receiveLenient(timeout));
     }
 
     /// As [#receive(Duration)], but it also delivers an element that the codec cannot decode, so that the consumer can acknowledge it.
     /// [Delivery#value] then throws. The other ways to take such an element throw at once, and it returns after each visibility timeout.
     public @Nullable Delivery<E> receiveLenient(Duration timeout) throws InterruptedException {
-        return consumers.await(Durations.nanos(timeout), () -> claim(!timeout.isPositive()));
+        return await(consumers, takes, Durations.nanos(timeout), call -> deliveryOf(claim(call)));
     }
 
     Blocking consumers() {
@@ -286,22 +351,36 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
     }
 
+    /// Makes one attempt of [#receive(Duration)] on this thread.
     @Nullable Delivery<E> receive(boolean waits) {
-        Delivery<E> delivery = claim(waits);
+        requireOpen();
+        requireAcknowledged();
+        Claims<E> claims = new Claims<>(store);
+        claims.take(1, waits);
+        return decoded(deliveryOf(claims));
+    }
+
+    /// What is not returned here comes back when its claim has lapsed.
+    private @Nullable Delivery<E> deliveryOf(Claims<E> claims) {
+        return claims.taken().isEmpty() ? null : claims.delivery(claims.taken().getFirst());
+    }
+
+    /// Released programs expect the codec's exception from `receive`.
+    private @Nullable Delivery<E> decoded(@Nullable Delivery<E> delivery) {
         if (delivery != null) {
-            // Released programs expect the codec's exception here, and `poll` must not acknowledge what it cannot return.
             E _ = delivery.value();
         }
         return delivery;
     }
 
-    private @Nullable Delivery<E> claim(boolean waits) {
-        requireOpen();
+    private Claims<E> claim(@Nullable Call call) {
         requireAcknowledged();
+        if (call != null) {
+            return takeFor(call, 1, waits(call), 0);
+        }
         Claims<E> claims = new Claims<>(store);
-        claims.take(1, waits);
-        // What is not returned here comes back when its claim has lapsed.
-        return claims.taken().isEmpty() ? null : claims.delivery(claims.taken().getFirst());
+        claims.take(1, true);
+        return claims;
     }
 
     /// The first element, which stays; `null` if the queue is empty. One call, or three one-sided round trips.
@@ -320,8 +399,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// As [#drainTo(Collection, int)], waiting for the first element for the time given: for consumers that work in batches.
     public int drainTo(Collection<? super E> target, int most, Duration timeout) throws InterruptedException {
-        Integer moved = consumers.await(Durations.nanos(timeout), () -> {
-            int now = drainTo(target, most, !timeout.isPositive());
+        Integer moved = await(consumers, takes, Durations.nanos(timeout), call -> {
+            int now = drain(target, most, call);
             return now > 0 || most <= 0 ? now : null;
         });
         return moved == null ? 0 : moved;
@@ -339,10 +418,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws OutcomeUnknownException if elements may have been taken that are not in `target`; those before them are
     @Override
     public int drainTo(Collection<? super E> target, int most) {
-        return drainTo(target, most, true);
+        return drain(target, most, null);
     }
 
-    private int drainTo(Collection<? super E> target, int most, boolean waits) {
+    private int drain(Collection<? super E> target, int most, @Nullable Call call) {
         Objects.requireNonNull(target, "target");
         if (target == this) {
             throw new IllegalArgumentException("a queue cannot be drained to itself");
@@ -353,19 +432,28 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             try {
                 target.add(kept.get());
             } catch (RuntimeException | Error e) {
-                undelivered.giveBack(List.of(kept));
+                List<Taken<E>> refused = List.of(kept);
+                finish(call, () -> undelivered.giveBack(refused));
                 throw e;
             }
             moved++;
         }
         boolean isEmpty = false;
-        while (moved < most && !isEmpty) {
+        // The last batch gets half of the grace.
+        while (moved < most && !isEmpty && (moved == 0 || call == null || call.leftNanos() > -call.graceNanos() / 2)) {
             Claims<E> taken = new Claims<>(store);
             int wanted = Math.min(most - moved, shape.isAcknowledged() ? Integer.MAX_VALUE : DrainTarget.roomOf(target));
             try {
-                isEmpty = wanted > 0 ? taken.take(wanted, waits && moved == 0) : store.isEmpty();
+                if (wanted == 0) {
+                    isEmpty = call == null ? store.isEmpty() : call.attempt(() -> null, store::isEmpty, _ -> { });
+                } else if (call == null) {
+                    taken.take(wanted, moved == 0);
+                } else {
+                    taken = takeFor(call, wanted, waits(call) && moved == 0, 0);
+                }
+                isEmpty |= taken.isLast();
             } catch (OutcomeUnknownException e) {
-                deliver(taken, target, most - moved);
+                deliver(taken, target, most - moved, call);
                 throw e;
             } catch (LeaseException e) {
                 if (moved == 0) {
@@ -377,12 +465,12 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             if (wanted == 0 && !isEmpty) {
                 throw new IllegalStateException("Queue full");
             }
-            moved += deliver(taken, target, most - moved);
+            moved += deliver(taken, target, most - moved, call);
         }
         return moved;
     }
 
-    private int deliver(Claims<E> claims, Collection<? super E> target, int most) {
+    private int deliver(Claims<E> claims, Collection<? super E> target, int most, @Nullable Call call) {
         List<Taken<E>> taken = claims.taken();
         int delivered = 0;
         RuntimeException undecodable = null;
@@ -401,13 +489,22 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             }
             return delivered;
         } finally {
-            if (shape.isAcknowledged()) {
-                claims.acknowledge(taken.subList(0, delivered));
-                claims.release(taken.subList(delivered, taken.size()));
-            } else {
-                undelivered.giveBack(taken.subList(delivered, taken.size()));
+            int count = delivered;
+            if (count < taken.size() || (count > 0 && shape.isAcknowledged())) {
+                finish(call, () -> settle(claims, count));
             }
         }
+    }
+
+    private static void finish(@Nullable Call call, Runnable step) {
+        if (call == null) {
+            step.run();
+            return;
+        }
+        Boolean _ = call.finish(() -> null, () -> {
+            step.run();
+            return true;
+        });
     }
 
     /// Takes all elements and drops them.
@@ -539,7 +636,11 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     @Override
     public void close() {
         if (!isClosed) {
-            Closing.all(List.of(work::close, () -> undelivered.close(limit.startWhole(store.pacing(), "closing")), () -> {
+            Closing.all(List.of(work::close, () -> {
+                RetryDeadline deadline = limit.startWhole(store.pacing(), "closing");
+                takes.awaitLeft(deadline.remaining());
+                undelivered.close(deadline);
+            }, () -> {
                 isClosed = true;
                 consumers.close();
                 producers.close();

@@ -29,7 +29,7 @@ final class OnMemory {
             QueueEngine<E> engine = QueueEngine.open(memory, name, codec, options, AccessPath.ONE_SIDED,
                     isStrict ? QueueShape.Wanted.of(options) : QueueShape.Wanted.NOTHING);
             return new RemoteQueue<>(name, Share.sole(name, new DirectQueue<>(Handle.on(name, memory, engine), options.timeout())), codec,
-                    options);
+                    options, () -> 0);
         } catch (RuntimeException e) {
             memory.close();
             throw e;

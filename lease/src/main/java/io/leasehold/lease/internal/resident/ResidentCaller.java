@@ -57,6 +57,8 @@ public interface ResidentCaller extends Caller {
     /// @return `null` if it has sent nothing, because the request cannot travel on the engine's stream
     @Nullable BriefCall callEngineBriefly(String provider, ByteBuffer request, boolean isUpdate, boolean mayBeHeld, long nanos);
 
+    /// A call for which its caller has waited briefly.
+    ///
     /// @param response the node's response if that has come, and else `null`
     /// @param outcome ends as [#callEngine] does; any one thread may ask it
     record BriefCall(@Nullable ByteBuffer response, Supplier<ByteBuffer> outcome) {

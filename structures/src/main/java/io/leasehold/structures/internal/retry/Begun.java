@@ -11,14 +11,28 @@ import org.jspecify.annotations.Nullable;
 /// @param outcome has to be asked exactly once. It gives `null` if there was no effect, and the attempt has to be made in full.
 public record Begun<T>(boolean isDone, boolean isUpdate, Supplier<@Nullable T> outcome) {
     public static <T> Begun<T> done(T result) {
-        return new Begun<>(true, false, () -> result);
+        Supplier<@Nullable T> known = () -> result;
+        return new Begun<>(true, false, known);
     }
 
-    /// The same attempt with a last step, which must not wait.
-    public <U> Begun<U> then(Function<T, @Nullable U> step) {
-        return new Begun<>(isDone, isUpdate, () -> {
-            T result = outcome.get();
+    /// Goes on with `next` if `first` is done, and has no outcome. Here and below, `null` stands for an attempt that has sent nothing.
+    public static <T> @Nullable Begun<T> or(@Nullable Begun<T> first, Supplier<@Nullable Begun<T>> next) {
+        if (first == null || !first.isDone) {
+            return first;
+        }
+        T result = first.outcome.get();
+        return result != null ? done(result) : next.get();
+    }
+
+    /// Adds a last step, which must not wait.
+    public static <T, U> @Nullable Begun<U> then(@Nullable Begun<T> first, Function<T, @Nullable U> step) {
+        if (first == null) {
+            return null;
+        }
+        Supplier<@Nullable U> both = () -> {
+            T result = first.outcome.get();
             return result == null ? null : step.apply(result);
-        });
+        };
+        return new Begun<>(first.isDone, first.isUpdate, both);
     }
 }

@@ -30,6 +30,11 @@ public final class Stake {
         return (state.getAndUpdate(bits -> bits | LEFT) & RAISED) != 0;
     }
 
+    /// Whether a caller has left, and the attempt can have no effect any more.
+    public boolean isVoid() {
+        return state.get() == LEFT;
+    }
+
     boolean isRaised() {
         return (state.get() & RAISED) != 0;
     }

@@ -1,12 +1,13 @@
 package io.leasehold.structures.internal.retry;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -26,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class TimedCalls {
     /// How long a caller waits for a [Begun] attempt, and how often it looks whether it should leave.
     public static final long SLICE_NANOS = 100_000_000;
-    /// The grace of a client that knows nothing of its distance yet.
-    public static final long UNCONNECTED_GRACE_NANOS = 1_000_000_000;
+    /// The grace without its round trips, as for a client that has yet to connect.
+    public static final long GRACE_NANOS_MIN = 1_000_000_000;
     /// A healthy attempt with nothing at stake waits at a node for less. Its caller should find it over after a cancellation.
     private static final long CANCELLED_NANOS = 3 * SLICE_NANOS;
     /// While so many attempts outlive their callers, no further one begins.
@@ -38,8 +39,13 @@ public final class TimedCalls {
     private final Threads.Starter workers;
     private final LongSupplier clock;
     private final LongSupplier graceNanos;
-    /// The attempts whose callers have left. Each future completes when its result has gone back.
-    private final Map<Stake, CompletableFuture<?>> left = new ConcurrentHashMap<>();
+    private final Set<Left> left = ConcurrentHashMap.newKeySet();
+
+    /// An attempt whose caller has left.
+    ///
+    /// @param over completes when its result has gone back
+    private record Left(Stake stake, CompletableFuture<?> over) {
+    }
 
     /// @param what the calls, for messages
     /// @param graceNanos gives `Session.graceNanos`, and must not wait
@@ -67,7 +73,7 @@ public final class TimedCalls {
     }
 
     private CompletableFuture<?> endOfStakes() {
-        return CompletableFuture.allOf(left.entrySet().stream().filter(one -> one.getKey().isRaised()).map(Map.Entry::getValue)
+        return CompletableFuture.allOf(left.stream().filter(one -> one.stake.isRaised()).map(Left::over)
                 .toArray(CompletableFuture<?>[]::new));
     }
 
@@ -84,6 +90,10 @@ public final class TimedCalls {
             this.isCancelled = isCancelled;
         }
 
+        public long timeoutNanos() {
+            return timeoutNanos;
+        }
+
         /// Negative when the time is over.
         public long leftNanos() {
             return timeoutNanos - (clock.getAsLong() - startNanos);
@@ -98,50 +108,62 @@ public final class TimedCalls {
             return overrunNanos > SLICE_NANOS;
         }
 
-        /// Runs an attempt on a worker, and keeps the interrupt status.
+        /// Makes an attempt, and keeps the interrupt status.
         ///
+        /// @param quick runs on this thread, and waits for no longer than the grace; it gives `null` if it has had no effect
+        /// @param whole runs on a worker, unless `quick` has an outcome
         /// @param giveBack gets a result that comes after the caller has left, on the worker
         /// @throws NodeUnavailableException if the caller leaves, and the attempt has no lasting effect
         /// @throws OutcomeUnknownException if the caller leaves while something is at [Stake]
-        public <T> T attempt(Supplier<T> whole, Consumer<T> giveBack) {
-            return attempt(() -> null, whole, giveBack);
-        }
-
-        /// As [#attempt(Supplier, Consumer)], after a try on this thread.
-        ///
-        /// @param quick waits for no longer than the grace; it gives `null` if there was no effect, and `whole` has to run
         public <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack) {
             if (!left.isEmpty()) {
                 awaitTurn();
             }
-            long beganNanos = clock.getAsLong();
-            Begun<T> begun = quick.get();
-            T result = begun != null && begun.isDone() ? begun.outcome().get() : null;
-            if (result != null) {
-                return result;
+            Begun<T> begun = tryQuickly(quick);
+            if (begun != null && begun.isDone()) {
+                return Objects.requireNonNull(begun.outcome().get());
             }
-            long spentNanos = clock.getAsLong() - beganNanos;
-            long lateNanos = isCancelled.getAsBoolean() ? spentNanos : Math.min(spentNanos, -leftNanos());
-            overrunNanos += Math.clamp(lateNanos, 0, Math.max(0, graceNanos() - overrunNanos - SLICE_NANOS));
-            if (begun == null || begun.isDone()) {
-                return handOver(new Stake(false), whole, giveBack);
-            }
-            return handOver(new Stake(begun.isUpdate()), () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
+            Stake stake = new Stake(begun != null && begun.isUpdate());
+            T result = handOver(stake, begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
                 Stake.lower(false);
                 return whole.get();
             }), giveBack);
+            if (result == null) {
+                throw failure(stake.leave());
+            }
+            return result;
+        }
+
+        /// As [#attempt], for a step that settles what the call has taken. It goes on if the caller leaves, and this returns `null` then.
+        public <T> @Nullable T finish(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole) {
+            Begun<T> begun = tryQuickly(quick);
+            return begun != null && begun.isDone() ? begun.outcome().get() : handOver(new Stake(true),
+                    begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), whole), _ -> { });
+        }
+
+        /// What it returns has an outcome if it is done.
+        private <T> @Nullable Begun<T> tryQuickly(Supplier<@Nullable Begun<T>> quick) {
+            long beganNanos = clock.getAsLong();
+            Begun<T> begun = Begun.or(quick.get(), () -> null);
+            if (begun == null || !begun.isDone()) {
+                long spentNanos = clock.getAsLong() - beganNanos;
+                long lateNanos = isCancelled.getAsBoolean() ? spentNanos : Math.min(spentNanos, -leftNanos());
+                overrunNanos += Math.clamp(lateNanos, 0, Math.max(0, graceNanos() - overrunNanos - SLICE_NANOS));
+            }
+            return begun;
         }
 
         /// An attempt must not overtake an element that is about to arrive, or to go back.
         private void awaitTurn() {
             Stake none = new Stake(false);
-            CompletableFuture<?>[] all = left.values().toArray(CompletableFuture<?>[]::new);
+            CompletableFuture<?>[] all = left.stream().map(Left::over).toArray(CompletableFuture<?>[]::new);
             if ((all.length >= LEFT_MAX && !await(CompletableFuture.anyOf(all), none)) || !await(endOfStakes(), none)) {
                 throw failure(false);
             }
         }
 
-        private <T> T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack) {
+        /// Returns `null` if the caller has left.
+        private <T> @Nullable T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack) {
             CompletableFuture<T> outcome = new CompletableFuture<>();
             CompletableFuture<?> over = new CompletableFuture<>();
             workers.start(() -> {
@@ -161,10 +183,10 @@ public final class TimedCalls {
             if (await(outcome, stake) || !outcome.cancel(false)) {
                 return Threads.await(outcome);
             }
-            boolean isAtStake = stake.leave();
-            left.put(stake, over);
-            CompletableFuture<?> _ = over.thenRun(() -> left.remove(stake));
-            throw failure(isAtStake);
+            Left one = new Left(stake, over);
+            left.add(one);
+            CompletableFuture<?> _ = over.thenRun(() -> left.remove(one));
+            return null;
         }
 
         /// Returns false if the caller has to leave before `end` is done.
@@ -185,12 +207,17 @@ public final class TimedCalls {
         }
 
         private RuntimeException failure(boolean isAtStake) {
-            String ended = what + " gave up after " + (clock.getAsLong() - startNanos) / 1_000_000 + " ms";
-            return isAtStake ? OutcomeUnknownException.of(ended + ", and may yet take effect: its node has not responded. What is taken for"
-                    + " it goes back if the response still comes", null)
-                    : NodeUnavailableException.of(ended + " and had no effect; try again. The cause: its node is unreachable, too slow or"
-                            + " short of memory", null);
+            return overdue(what, clock.getAsLong() - startNanos, isAtStake);
         }
+    }
+
+    /// The failure of a call whose caller leaves.
+    public static LeaseException overdue(String what, long elapsedNanos, boolean isAtStake) {
+        String ended = what + " gave up after " + elapsedNanos / 1_000_000 + " ms";
+        return isAtStake ? OutcomeUnknownException.of(ended + ", and may yet take effect: its node has not responded. What is taken for it"
+                + " goes back if the response still comes", null)
+                : NodeUnavailableException.of(ended + " and had no effect; try again. The cause: its node is unreachable, too slow or short"
+                        + " of memory", null);
     }
 
     private static boolean awaitSlice(CompletableFuture<?> end, long nanos) {

@@ -7,7 +7,9 @@ import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -35,6 +37,8 @@ public final class AcceptedWork {
     /// Bounds how long the timer refers to a handle after its last operation, and how long a close waits for callbacks.
     private static final long WATCH_NANOS = 1_000_000_000;
     private static final int WATCHES_PER_TIMEOUT = 4;
+    /// By so much an operation may overrun its grace.
+    private static final long TIMED_WATCH_NANOS = WATCH_NANOS / 4;
     private static final System.Logger LOG = System.getLogger(AcceptedWork.class.getName());
 
     private final String name;
@@ -58,6 +62,7 @@ public final class AcceptedWork {
     private int deliveries;
     private int sleepers;
     private boolean isWatched;
+    private boolean hasHadTimed;
     private boolean isClosed;
     /// Whether the close is done with waiting for operations.
     private boolean hasWaited;
@@ -137,6 +142,7 @@ public final class AcceptedWork {
         }
         operation.acceptedNanos = clock.getAsLong();
         operation.isPending = true;
+        hasHadTimed |= operation.graceNanos != AsyncOperation.UNTIMED;
         operation.older = newest;
         if (newest == null) {
             oldest = operation;
@@ -255,23 +261,41 @@ public final class AcceptedWork {
 
     private void watchLater() {
         isWatched = true;
-        Future<?> _ = HandleTimer.after(Math.min(WATCH_NANOS, timeoutNanos / WATCHES_PER_TIMEOUT), this::failOverdue);
+        Future<?> _ = HandleTimer.after(Math.min(hasHadTimed ? TIMED_WATCH_NANOS : WATCH_NANOS, timeoutNanos / WATCHES_PER_TIMEOUT),
+                this::failOverdue);
     }
 
     private synchronized void failOverdue() {
         Completions completions = newCompletions();
         long nowNanos = clock.getAsLong();
-        for (AsyncOperation<?> next = oldest; next != null && nowNanos - next.acceptedNanos > timeoutNanos; next = next.newer) {
+        long youngNanos = hasHadTimed ? Math.min(timeoutNanos, TimedCalls.GRACE_NANOS_MIN) : timeoutNanos;
+        for (AsyncOperation<?> next = oldest; next != null && nowNanos - next.acceptedNanos > youngNanos; next = next.newer) {
             long acceptedNanos = next.acceptedNanos;
             if (next.patienceLeftNanos(nowNanos) < -timeoutNanos) {
                 failUnbegun(next, () -> startTimeout().startedAt(acceptedNanos)
                         .unavailable("it has waited for the handle's other operations", null), completions);
+            }
+            if (next.patienceLeftNanos(nowNanos) < -next.graceNanos && !next.isOverdue) {
+                endTimed(next, nowNanos - acceptedNanos, completions);
             }
         }
         completions.start();
         isWatched = false;
         if (oldest != null) {
             watchLater();
+        }
+    }
+
+    /// An attempt in flight goes on, and gives back what the future does not take.
+    private void endTimed(AsyncOperation<?> operation, long elapsedNanos, Completions completions) {
+        String what = "an asynchronous operation on " + name;
+        Stake stake = operation.stake;
+        if (stake != null && operation.isInFlight()) {
+            operation.isOverdue = true;
+            RuntimeException failure = TimedCalls.overdue(what, elapsedNanos, stake.leave());
+            Completions.THREADS.start(() -> operation.future.fail(failure));
+        } else {
+            failUnbegun(operation, () -> TimedCalls.overdue(what, elapsedNanos, false), completions);
         }
     }
 

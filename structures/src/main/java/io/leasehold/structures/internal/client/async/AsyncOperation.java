@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.async;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.retry.Stake;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -11,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// The thread that [begins][#tryBegin] the operation owns it. That thread either [pauses][#pause] the operation again, or notes its outcome
 /// and has [AcceptedWork] end it.
 public final class AsyncOperation<T extends @Nullable Object> {
+    /// The grace of an operation whose caller has stated no time.
+    public static final long UNTIMED = Long.MAX_VALUE;
     /// About what an operation takes of the heap besides its keys and values.
     private static final int OVERHEAD_BYTES = 256;
 
@@ -25,6 +28,11 @@ public final class AsyncOperation<T extends @Nullable Object> {
 
     // The monitor of its AcceptedWork guards these.
     long acceptedNanos;
+    long graceNanos = UNTIMED;
+    /// That of its last attempt.
+    @Nullable Stake stake;
+    /// Whether its future is about to fail, or has failed, because the grace has passed during an attempt.
+    boolean isOverdue;
     @Nullable AsyncOperation<?> older;
     @Nullable AsyncOperation<?> newer;
     boolean isPending;
@@ -57,6 +65,17 @@ public final class AsyncOperation<T extends @Nullable Object> {
         future = new OperationFuture<>(kind, patienceNanos > 0);
     }
 
+    /// Has it end so long after its patience at the latest, even during an attempt. This comes before its admission.
+    public AsyncOperation<T> withGrace(long nanos) {
+        graceNanos = nanos;
+        return this;
+    }
+
+    /// Notes the attempt that it has begun, under the monitor.
+    public void runsUnder(Stake attempt) {
+        stake = attempt;
+    }
+
     public CompletableFuture<T> future() {
         return future;
     }
@@ -80,7 +99,7 @@ public final class AsyncOperation<T extends @Nullable Object> {
 
     /// Returns false if it is in flight, or has been withdrawn or failed.
     public boolean tryBegin() {
-        return future.beginAttempt();
+        return !isOverdue && future.beginAttempt();
     }
 
     public boolean isInFlight() {

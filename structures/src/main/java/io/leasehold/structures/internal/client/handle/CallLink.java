@@ -188,6 +188,11 @@ public final class CallLink {
         return route != null && route.isWarm();
     }
 
+    /// Whether [#prepareUpdate] has asked the node already.
+    public boolean isPrepared() {
+        return route != null && route.wasWritable();
+    }
+
     /// Begins a [#call] on a [warm][#isWarm] link; `null` if it has sent nothing. A request that the node declines has no outcome.
     public @Nullable Begun<ByteBuffer> begin(ByteBuffer request, boolean isUpdate) {
         return Objects.requireNonNull(route).begin(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY);

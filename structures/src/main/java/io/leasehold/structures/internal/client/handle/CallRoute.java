@@ -185,6 +185,10 @@ final class CallRoute {
         return isComplete && isOpen() && skipped.get() <= 0 && !memory.isReadOnly() && !isSilent();
     }
 
+    boolean wasWritable() {
+        return wasWritable;
+    }
+
     /// See [CallLink#begin].
     @Nullable Begun<ByteBuffer> begin(ByteBuffer request, byte type) {
         CallLanes.Lane lane = writes(type) ? lanes.tryTakeSpare() : null;
@@ -205,10 +209,11 @@ final class CallRoute {
             return null;
         }
         Supplier<ByteBuffer> outcome = sent.outcome();
-        return new Begun<>(sent.response() != null, writes(type), () -> {
+        Supplier<@Nullable ByteBuffer> results = () -> {
             ByteBuffer response = checked(await(outcome, request, lane, true), number);
             return isDone(response) ? response.position(1) : null;
-        });
+        };
+        return new Begun<>(sent.response() != null, writes(type), results);
     }
 
     /// See [CallLink#sendAhead].

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Gives a program one structure, through any number of sessions. Thread-safe.
@@ -221,14 +222,15 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
     }
 
     private <T> Begun<T> finishingOn(HeapAttachment<E> attachment, Begun<T> begun) {
-        return new Begun<>(begun.isDone(), begun.isUpdate(), () -> {
+        Supplier<@Nullable T> outcome = () -> {
             try {
                 return this.<Begun<T>, @Nullable T>apply(attachment, begun, (_, step) -> step.outcome().get());
             } catch (LeaseException e) {
                 requireNoEffect(e);
                 return null;
             }
-        });
+        };
+        return new Begun<>(begun.isDone(), begun.isUpdate(), outcome);
     }
 
     private static void requireNoEffect(LeaseException failure) {

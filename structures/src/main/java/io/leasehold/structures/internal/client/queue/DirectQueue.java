@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.QueueSlot;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.util.List;
@@ -53,6 +54,11 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
     }
 
     @Override
+    public @Nullable Begun<Boolean> beginPut(E element) {
+        return calls.handle().begin(queue -> queue.begin(called -> called.beginPut(element)));
+    }
+
+    @Override
     public void giveBack(List<Taken<E>> elements, AtomicInteger published) {
         boolean _ = calls.onHandle(handle -> handle.call(false, queue -> {
             queue.giveBack(elements, published);
@@ -83,6 +89,15 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
             }
 
             @Override
+            public @Nullable Begun<Boolean> beginTake(int most, List<Taken<E>> harvest) {
+                Handle<QueueEngine<E>> handle = calls.handle();
+                return Begun.then(handle.begin(queue -> queue.beginTake(most, waitNanos, harvest)), isLast -> {
+                    source = handle;
+                    return isLast;
+                });
+            }
+
+            @Override
             public Claim claimOn(Taken<E> element) {
                 return new SlotClaim<>(Objects.requireNonNull(source), element.inQueue());
             }
@@ -106,6 +121,12 @@ public record DirectQueue<E>(EngineRunner<QueueEngine<E>> calls, Duration timeou
         @Override
         public boolean acknowledge() {
             return change(QueueSlot.TAKEN);
+        }
+
+        @Override
+        public @Nullable Begun<Boolean> beginAcknowledge() {
+            return queue.begin(engine ->
+                    engine.begin(called -> called.beginChange(place, QueueSlot.hold(QueueSlot.TAKEN, 1, engine.nextTag()))));
         }
 
         @Override

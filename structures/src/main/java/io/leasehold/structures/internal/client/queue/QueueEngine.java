@@ -22,6 +22,7 @@ import io.leasehold.structures.internal.format.queue.ReturnedRange;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the operations of a queue on one memory. Thread-safe.
@@ -167,6 +169,17 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
             }
         }
         return path.take(most, waitNanos, harvest);
+    }
+
+    /// Begins an operation of the called path, if the attachment has chosen that.
+    @Nullable Begun<Boolean> begin(Function<CalledQueue<E>, @Nullable Begun<Boolean>> operation) {
+        return path instanceof CalledQueue<E> called ? operation.apply(called) : null;
+    }
+
+    /// Begins to [#take], unless that would have to do anything else first.
+    @Nullable Begun<Boolean> beginTake(int most, long waitNanos, List<Taken<E>> harvest) {
+        return state.hasGivenBack() || (state.shape().isAcknowledged() && !state.areSettingsFresh()) ? null
+                : begin(called -> called.beginTake(most, waitNanos, harvest));
     }
 
     /// See [QueueStore#giveBack]. The node has no call for it.

@@ -4,6 +4,7 @@ import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.value.Stored;
 import java.util.Iterator;
@@ -37,6 +38,11 @@ public interface QueueStore<E> extends Share.Store {
     ///
     /// @param published how many of the first are; it is updated also if the call throws
     boolean put(List<E> elements, AtomicInteger published, boolean waits);
+
+    /// Begins to [#put] one element on this thread; `null` if it has sent nothing.
+    default @Nullable Begun<Boolean> beginPut(E element) {
+        return null;
+    }
 
     /// Returns elements that were taken for good to the head of the queue, in order, also beyond its capacity. It fails soon at an
     /// unreachable node.
@@ -86,6 +92,11 @@ public interface QueueStore<E> extends Share.Store {
         /// Adds up to `most` elements to `harvest`, also if it throws, and returns whether nothing waited behind them.
         boolean take(int most, boolean waits, List<Taken<E>> harvest);
 
+        /// Begins to [#take] on this thread; `null` if it has sent nothing.
+        default @Nullable Begun<Boolean> beginTake(int most, List<Taken<E>> harvest) {
+            return null;
+        }
+
         Claim claimOn(Taken<E> element);
 
         void acknowledge(List<Taken<E>> elements);
@@ -94,6 +105,11 @@ public interface QueueStore<E> extends Share.Store {
     /// A consumer's hold on an element. Each method returns whether the consumer still had it. Not thread-safe.
     interface Claim {
         boolean acknowledge();
+
+        /// Begins the claim's last operation, to [#acknowledge], on this thread; `null` if it has sent nothing.
+        default @Nullable Begun<Boolean> beginAcknowledge() {
+            return null;
+        }
 
         boolean release();
 

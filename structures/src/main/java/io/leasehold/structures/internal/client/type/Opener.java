@@ -119,7 +119,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
     /// See [Session#graceNanos].
     public long graceNanos() {
         Session known = peekSession();
-        return known == null ? TimedCalls.UNCONNECTED_GRACE_NANOS : known.graceNanos();
+        return known == null ? TimedCalls.GRACE_NANOS_MIN : known.graceNanos();
     }
 
     public Heaps heaps() {

@@ -84,8 +84,7 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
     }
 
     private @Nullable Begun<WorkResult> begin(WorkOperation update) {
-        Begun<ByteBuffer> begun = link.isWarm() ? link.begin(requestOf(update), true) : null;
-        return begun == null ? null : begun.then(results -> resultOf(update, results));
+        return link.isWarm() ? Begun.then(link.begin(requestOf(update), true), results -> resultOf(update, results)) : null;
     }
 
     private static ByteBuffer requestOf(WorkOperation operation) {
@@ -135,8 +134,7 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
         @Override
         public <T> @Nullable Begun<T> begin(WorkOperation update, BiFunction<WorkStore.Target, WorkResult, T> use) {
             Handle<WorkEngine> handle = calls.handle();
-            Begun<WorkResult> begun = handle.begin(engine -> engine.begin(update));
-            return begun == null ? null : begun.then(result -> use.apply(new OnHandle(handle), result));
+            return Begun.then(handle.begin(engine -> engine.begin(update)), result -> use.apply(new OnHandle(handle), result));
         }
 
         @Override

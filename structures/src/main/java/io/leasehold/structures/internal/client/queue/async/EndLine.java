@@ -9,12 +9,14 @@ import io.leasehold.structures.internal.client.async.Waiters;
 import io.leasehold.structures.internal.client.queue.Blocking;
 import io.leasehold.structures.internal.client.queue.async.QueueEnd.Request;
 import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.Stake;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
@@ -93,17 +95,20 @@ final class EndLine<R extends Request> {
         List<R> step;
         boolean waits;
         int expiredBefore;
+        Stake stake = new Stake(false);
         synchronized (work) {
             step = beginStep(attempt.completions);
+            step.forEach(request -> request.operation().runsUnder(stake));
             waits = impatient.stream().anyMatch(request -> !request.operation().waits());
             expiredBefore = impatient.size();
         }
         boolean isBlocked = false;
         Throwable failure = null;
         try {
-            isBlocked = !step.isEmpty() && end.serve(step, waits);
+            isBlocked = !step.isEmpty() && stake.run(() -> end.serve(step, waits));
         } catch (RuntimeException | Error e) {
-            failure = e;
+            // If the grace of one operation has stopped the attempt, the others get another.
+            failure = e instanceof CancellationException && stake.isVoid() ? null : e;
         }
         synchronized (work) {
             conclude(step, isBlocked, failure, expiredBefore, attempt);

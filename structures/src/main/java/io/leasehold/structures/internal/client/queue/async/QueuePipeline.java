@@ -66,10 +66,11 @@ public final class QueuePipeline<E> {
 
     /// Issues an offer that waits so long for room. As the other methods, it throws only before its admission.
     ///
+    /// @param graceNanos see [AsyncOperation#withGrace]
     /// @param waits whether the caller waits for its admission
-    public CompletableFuture<Boolean> offer(E element, long patienceNanos, boolean waits) {
+    public CompletableFuture<Boolean> offer(E element, long patienceNanos, long graceNanos, boolean waits) {
         AsyncOperation<Boolean> operation = new AsyncOperation<>(Kind.WRITE, codec.encodedBytes(element), patienceNanos, null);
-        issue(new Offer<>(operation, List.of(element), false), waits);
+        issue(new Offer<>(operation.withGrace(graceNanos), List.of(element), false), waits);
         return operation.future();
     }
 
@@ -80,10 +81,10 @@ public final class QueuePipeline<E> {
         return operation.future();
     }
 
-    public CompletableFuture<@Nullable E> poll(long patienceNanos, boolean waits) {
+    public CompletableFuture<@Nullable E> poll(long patienceNanos, long graceNanos, boolean waits) {
         List<Taken<E>> delivered = new ArrayList<>(1);
         AsyncOperation<@Nullable E> operation = new AsyncOperation<>(Kind.TAKE, 0, patienceNanos, _ -> undelivered.giveBack(delivered));
-        issue(new Takes.Poll<>(operation, delivered), waits);
+        issue(new Takes.Poll<>(operation.withGrace(graceNanos), delivered), waits);
         return operation.future();
     }
 
@@ -97,11 +98,11 @@ public final class QueuePipeline<E> {
     /// Issues the receipt of an element that the caller acknowledges itself.
     ///
     /// @param release gives a delivery back that its future could not take
-    public <D> CompletableFuture<@Nullable D> receive(long patienceNanos, BiFunction<Taken<E>, QueueStore.Claim, D> delivery,
-            Consumer<D> release, boolean waits) {
+    public <D> CompletableFuture<@Nullable D> receive(long patienceNanos, long graceNanos,
+            BiFunction<Taken<E>, QueueStore.Claim, D> delivery, Consumer<D> release, boolean waits) {
         AsyncOperation<@Nullable D> operation =
                 new AsyncOperation<>(Kind.TAKE, 0, patienceNanos, made -> release.accept(Objects.requireNonNull(made)));
-        issue(new Takes.Receive<>(operation, delivery), waits);
+        issue(new Takes.Receive<>(operation.withGrace(graceNanos), delivery), waits);
         return operation.future();
     }
 

@@ -20,6 +20,7 @@ import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.QueueProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -110,6 +112,26 @@ public final class CalledQueue<E> implements QueuePath<E> {
         }
         front = rest.get()::front;
         return rest.get().put(elements, published);
+    }
+
+    /// Begins to [#put] one element; `null` if it has sent nothing.
+    public @Nullable Begun<Boolean> beginPut(E element) {
+        if (!link.isWarm() || (wasFull && !link.isPrepared())) {
+            return null;
+        }
+        Supplier<@Nullable Begun<Boolean>> put = () -> {
+            byte[] bytes = ArrayCodec.view(codec, element);
+            Upload.Part part = bytes.length > CallLink.FULL_BYTES ? null : new Upload<>(link, List.of(element), 0, _ -> bytes).partFrom(0);
+            return part == null ? null : Begun.then(link.begin(part.request(), true), results -> {
+                AtomicInteger published = new AtomicInteger();
+                return conclude(part, results, published) == Put.DECLINED ? null : published.get() > 0;
+            });
+        };
+        return !wasFull ? put.get() : Begun.or(Begun.then(beginLook(QueueProtocol.FRONT), results -> isFull(results) ? false : null), put);
+    }
+
+    private @Nullable Begun<ByteBuffer> beginLook(byte query) {
+        return link.begin(CallLink.newRequest(false, 1).put(query), false);
     }
 
     /// Encodes the next part while the node puts the present one. Only one part is in flight: if the node put only some of its elements,
@@ -207,6 +229,24 @@ public final class CalledQueue<E> implements QueuePath<E> {
         return isLast;
     }
 
+    /// Begins to [#take]; `null` if it has sent nothing.
+    public @Nullable Begun<Boolean> beginTake(int most, long waitNanos, List<Taken<E>> harvest) {
+        if (!link.isWarm() || !link.isPrepared()) {
+            return null;
+        }
+        Function<ByteBuffer, @Nullable Boolean> conclude = results -> {
+            boolean isLast = takeOn(results, most, harvest);
+            state.noteTake(!harvest.isEmpty());
+            return isLast;
+        };
+        boolean probes = !state.hadElement();
+        boolean holds = holds(probes, waitNanos);
+        Supplier<@Nullable Begun<Boolean>> take = () -> most > StructureCalls.BATCH_MAX ? null : Begun.then(
+                holds ? link.beginToWait(takeRequest(most, true, waitNanos)) : link.begin(takeRequest(most, false, 0), true), conclude);
+        return !probes ? take.get() : Begun.or(Begun.then(beginLook(QueueProtocol.PROBE),
+                results -> results.get(results.position()) == QueueProtocol.EMPTY ? conclude.apply(results) : null), take);
+    }
+
     /// It decodes the results of one call while the node takes the next elements. Claims are not taken ahead, since they lapse.
     private boolean takeOn(ByteBuffer first, int most, List<Taken<E>> harvest) {
         ByteBuffer results = first;
@@ -265,8 +305,16 @@ public final class CalledQueue<E> implements QueuePath<E> {
         if (probes && (results == null || results.get(results.position()) == QueueProtocol.EMPTY)) {
             return results;
         }
-        // Beside a call that may be held back, the session's other callers cannot share their writes.
-        boolean holds = !probes && waitNanos > 0 && state.runsEmpty();
+        return holds(probes, waitNanos) ? link.callToWait(takeRequest(most, true, waitNanos))
+                : link.call(takeRequest(most, false, 0), true);
+    }
+
+    /// Beside a call that may be held back, the session's other callers cannot share their writes.
+    private boolean holds(boolean probes, long waitNanos) {
+        return !probes && waitNanos > 0 && state.runsEmpty();
+    }
+
+    private ByteBuffer takeRequest(int most, boolean holds, long waitNanos) {
         boolean claims = state.shape().isAcknowledged();
         int bytes = 1 + Short.BYTES + (claims ? Long.BYTES : 0);
         ByteBuffer request = holds ? CallLink.newWait(Math.min(waitNanos, HOLD_NANOS), bytes) : CallLink.newRequest(true, bytes);
@@ -274,7 +322,7 @@ public final class CalledQueue<E> implements QueuePath<E> {
         if (claims) {
             request.putLong(state.nextTag());
         }
-        return holds ? link.callToWait(request) : link.call(request, true);
+        return request;
     }
 
     private @Nullable ByteBuffer update(ByteBuffer request) {
@@ -287,9 +335,17 @@ public final class CalledQueue<E> implements QueuePath<E> {
 
     @Override
     public boolean change(ElementPlace place, long to) {
-        ByteBuffer results = update(putSlot(CallLink.newRequest(true, 1 + SLOT_BYTES + Long.BYTES).put(QueueProtocol.CHANGE), place)
-                .putLong(to));
+        ByteBuffer results = update(changeRequest(place, to));
         return results != null ? results.get() != 0 : rest.get().change(place, to);
+    }
+
+    /// Begins a [#change]; `null` if it has sent nothing.
+    public @Nullable Begun<Boolean> beginChange(ElementPlace place, long to) {
+        return link.isWarm() ? Begun.then(link.begin(changeRequest(place, to), true), results -> results.get() != 0) : null;
+    }
+
+    private static ByteBuffer changeRequest(ElementPlace place, long to) {
+        return putSlot(CallLink.newRequest(true, 1 + SLOT_BYTES + Long.BYTES).put(QueueProtocol.CHANGE), place).putLong(to);
     }
 
     @Override

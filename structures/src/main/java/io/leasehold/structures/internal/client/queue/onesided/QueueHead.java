@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -250,6 +251,7 @@ public final class QueueHead<E> {
             if (page == null || page.runAt(at.position) < 0) {
                 return isVacant() || look(access);
             }
+            Stake.raise();
             if (QueueSlot.isMarked(page.hold(at.position)) && returned.take(harvest)) {
                 return false;
             }

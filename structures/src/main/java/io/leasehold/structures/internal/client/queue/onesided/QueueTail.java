@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -136,6 +137,7 @@ public final class QueueTail {
             if (most == 0) {
                 return false;
             }
+            Stake.raise();
             if (isFull) {
                 extend(access, most);
             } else {

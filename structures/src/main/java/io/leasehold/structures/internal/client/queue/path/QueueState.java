@@ -63,6 +63,11 @@ public final class QueueState {
         hasGivenBack = mayWait;
     }
 
+    /// Whether [#followSettings] would read nothing.
+    public boolean areSettingsFresh() {
+        return clock.getAsLong() - readNanos < SETTINGS_NANOS;
+    }
+
     /// Whether the last attempt to take has got an element.
     public boolean hadElement() {
         return hadElement;

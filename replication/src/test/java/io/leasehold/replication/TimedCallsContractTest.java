@@ -1,0 +1,345 @@
+package io.leasehold.replication;
+
+import static io.leasehold.replication.TimedMethods.HOUR;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.google.common.reflect.ClassPath;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.call.Caller;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Hostility;
+import io.leasehold.rdma.Link;
+import io.leasehold.replication.TimedMethods.End;
+import io.leasehold.replication.TimedMethods.Row;
+import io.leasehold.replication.TimedMethods.Site;
+import io.leasehold.replication.TimedMethods.Trial;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteQueue;
+import io.leasehold.testkit.simulation.SimulatedDevice;
+import io.leasehold.testkit.simulation.SimulatedProcess;
+import io.leasehold.testkit.simulation.Simulation;
+import io.leasehold.testkit.simulation.SimulationJvm;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs each timed method against a node that hangs or is dead. Handles and sessions have timeouts of an hour, so a call that ignores its
+/// own time hangs the test. The simulation also holds each call to its grace, in virtual time.
+@Timeout(120)
+@Tag("system")
+final class TimedCallsContractTest {
+    private static final Duration TIME = Duration.ofMillis(200);
+    private static final Duration GRACE = Duration.ofSeconds(1);
+    /// For the round trips of the grace, and for the period of the timer that ends asynchronous operations.
+    private static final Duration SLACK = Duration.ofMillis(300);
+    private static final SessionOptions PATIENT =
+            SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP)).withTimeouts(HOUR, HOUR);
+    /// The methods whose time is a lifetime, a delay or a setting. That of a registry, a backup or a move limits each of many requests.
+    private static final String NO_WAIT = String.join("|",
+            "(AsyncRemoteHashMap|RemoteHashMap|MapBatch)\\.(put|set|putIfAbsent|replace|putAll)", "NearCache\\.within",
+            "RemoteCache\\.(put|set|insert|expire|expireLoadAfter|evictUnlessWritten)", "RemoteWorkQueue\\.(add|addAll|submit)",
+            "Job\\.(release|renew)", "Lease\\.extend", "LeaseRequest\\.(of|read|write|withMaxLife)", "LeasedAllocation\\.(of|withMaxLife)",
+            "Session\\.(acquireRead|acquireWrite|allocateLeased|takeFreeLock|takeFreeLockWithin)", "RemoteHeap\\.leaseChunk",
+            "Cluster\\.(watch|setIdleTimeout)", "Discovery\\.open", "MemoryNode\\.join", "(Backups|GroupMoves)\\.of");
+
+    /// Ends a simulation, which would otherwise wait for the timers of an hour.
+    private static final class Passed extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
+
+    /// A call on a thread of its own.
+    private static final class Running {
+        final String what;
+        final Duration time;
+        final Trial trial;
+        final CompletableFuture<Object> outcome = new CompletableFuture<>();
+        Thread thread;
+        long fromNanos;
+        long toNanos;
+
+        Running(Row row, Site site) throws Exception {
+            what = row.method() + " for " + site.time() + " by " + site.path();
+            time = site.time();
+            trial = row.preparation().at(site);
+        }
+
+        boolean isInterrupted() {
+            return time.equals(HOUR);
+        }
+
+        void start(Function<Runnable, Thread> threads, LongSupplier clock) {
+            fromNanos = clock.getAsLong();
+            thread = threads.apply(() -> {
+                Object result;
+                try {
+                    result = Objects.requireNonNullElse(trial.call().call(), "nothing");
+                } catch (ExecutionException e) {
+                    result = e.getCause();
+                } catch (Exception | AssertionError e) {
+                    result = e;
+                }
+                toNanos = clock.getAsLong();
+                outcome.complete(result);
+            });
+        }
+    }
+
+    private static List<Running> prepare(List<Row> rows, Leasehold client, Session raw, AccessPath path) throws Exception {
+        List<Running> all = new ArrayList<>();
+        for (Row row : rows) {
+            for (Duration time : List.of(Duration.ZERO, TIME, HOUR)) {
+                if (row.end() == End.EITHER || (row.end() == End.INTERRUPT) == time.equals(HOUR)) {
+                    all.add(new Running(row, new Site(client, raw, path, "row " + all.size(), time)));
+                }
+            }
+        }
+        return all;
+    }
+
+    /// Makes all calls at once, and interrupts those without a time when the others have ended.
+    private static void makeCalls(List<Running> all, Function<Runnable, Thread> threads, LongSupplier clock) {
+        all.forEach(one -> one.start(threads, clock));
+        all.stream().filter(one -> !one.isInterrupted()).forEach(one -> one.outcome.join());
+        for (Running one : all.stream().filter(Running::isInterrupted).toList()) {
+            one.fromNanos = clock.getAsLong();
+            one.thread.interrupt();
+        }
+        for (Running one : all) {
+            if (one.outcome.join() instanceof Throwable failure && !(failure instanceof LeaseException)
+                    && !(failure instanceof InterruptedException && one.isInterrupted())) {
+                throw new AssertionError(one.what, failure);
+            }
+        }
+    }
+
+    private static void checkAfterwards(List<Running> all) {
+        for (Running one : all) {
+            try {
+                one.trial.check().after(one.outcome.join());
+            } catch (Exception | AssertionError e) {
+                throw new AssertionError(one.what + " has ended with " + one.outcome.join(), e);
+            }
+        }
+    }
+
+    /// Builders and options only take settings. Codecs and metrics need libraries that are optional.
+    private static Stream<Class<?>> publicTypesBeside(Class<?> one) throws IOException {
+        String home = one.getProtectionDomain().getCodeSource().getLocation().getPath();
+        return ClassPath.from(one.getClassLoader()).getTopLevelClasses(one.getPackageName()).stream()
+                .filter(file -> file.url().getPath().contains(home) && !file.getSimpleName().matches(".+(Codec|Metrics)"))
+                .map(ClassPath.ClassInfo::load).filter(type -> Modifier.isPublic(type.getModifiers()))
+                .flatMap(type -> Stream.concat(Stream.of(type), Stream.of(type.getClasses())))
+                .filter(type -> !type.getSimpleName().matches(".*(Builder|Options)"));
+    }
+
+    private static String signatureOf(Method method) {
+        return method.getDeclaringClass().getSimpleName() + "." + method.getName()
+                + Stream.of(method.getParameterTypes()).map(Class::getSimpleName).collect(Collectors.joining(",", "(", ")"));
+    }
+
+    @Test
+    void eachTimedMethodHasARow() throws IOException {
+        List<String> timed = new ArrayList<>();
+        for (Class<?> one : List.of(Leasehold.class, Session.class, Caller.class)) {
+            publicTypesBeside(one).flatMap(type -> Stream.of(type.getDeclaredMethods()))
+                    .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isBridge())
+                    .filter(method -> List.of(method.getExceptionTypes()).contains(InterruptedException.class)
+                            || Stream.of(method.getParameterTypes()).anyMatch(Set.of(Duration.class, TimeUnit.class)::contains))
+                    .forEach(method -> timed.add(signatureOf(method)));
+        }
+        timed.removeIf(method -> method.matches("(" + NO_WAIT + ")\\(.*Duration.*") || method.equals("Lease.upgrade(Duration)"));
+        assertThat(timed).hasSameElementsAs(TimedMethods.all().map(Row::method).toList());
+    }
+
+    /// Runs in the simulation's JVM.
+    public static void main(String[] arguments) {
+        for (AccessPath path : List.of(AccessPath.CALLS, AccessPath.ONE_SIDED)) {
+            for (boolean dies : List.of(false, true)) {
+                for (Row row : TimedMethods.all().toList()) {
+                    Simulation simulation = new Simulation(1);
+                    Throwable end = catchThrowable(() -> simulation.run(() -> {
+                        simulate(simulation, row, path, dies);
+                        throw new Passed();
+                    }));
+                    if (!(end.getCause() instanceof Passed)) {
+                        throw new AssertionError(row.method() + " by " + path + (dies ? " at a dead node" : " at a hung node"), end);
+                    }
+                }
+            }
+        }
+        System.exit(0);
+    }
+
+    private static <T> T on(SimulatedProcess process, Callable<T> task) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        process.start("main", () -> {
+            try {
+                result.complete(task.call());
+            } catch (Exception | AssertionError e) {
+                result.completeExceptionally(e);
+            }
+        });
+        return result.join();
+    }
+
+    private static void simulate(Simulation simulation, Row row, AccessPath path, boolean dies) {
+        SimulatedProcess server = simulation.process("node", 0, 0);
+        SimulatedProcess user = simulation.process("client", 0, 0);
+        SimulatedDevice card = SimulatedDevice.open(simulation, server, 512, Hostility.NONE);
+        SimulatedDevice device = SimulatedDevice.open(simulation, user, 1, Hostility.NONE);
+        MemoryNode node = on(server, () -> MemoryNode.start(card, outlasting(NodeOptions.ofMemory(8 << 20).withLimits(4, 256, 128))));
+        List<Running> all = on(user, () -> {
+            SessionOptions options = SessionOptions.defaults();
+            Leasehold client = Leasehold.on(Session.connect(device, node.address(), options.withTimeouts(HOUR, HOUR)));
+            Session raw = Session.connect(device, node.address(), options.withTimeouts(GRACE, GRACE));
+            return prepare(List.of(row), client, raw, path);
+        });
+        server.stop();
+        if (dies) {
+            server.kill();
+            card.cut();
+        }
+        makeCalls(all, call -> user.start("caller", call), simulation::elapsedNanos);
+        for (Running one : all) {
+            Duration grace = one.what.startsWith("JobWorker") ? Duration.ofSeconds(2) : GRACE;
+            assertThat(Duration.ofNanos(one.toNanos - one.fromNanos)).as("%s, which has ended with %s", one.what, one.outcome.join())
+                    .isLessThan(grace.plus(SLACK).plus(one.isInterrupted() ? Duration.ZERO : one.time));
+        }
+        if (!dies) {
+            server.resume();
+            Object _ = on(user, () -> {
+                checkAfterwards(all);
+                return all;
+            });
+        }
+    }
+
+    /// The sessions outlast the hang, so the late responses arrive.
+    private static NodeOptions outlasting(NodeOptions options) {
+        return options.withTerms(HOUR, HOUR);
+    }
+
+    @Test
+    void inTheSimulation_eachEndsWithinItsGrace(@TempDir Path directory) throws Exception {
+        Process process = SimulationJvm.of(directory, TimedCallsContractTest.class, List.of()).start();
+        try {
+            assertThat(process.waitFor()).isZero();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private static void hang(TestCluster cluster, AccessPath path) throws Exception {
+        for (int node : cluster.all()) {
+            Relay _ = cluster.node(node).advertiseRelay();
+        }
+        Leasehold client = cluster.options(TimedCallsContractTest::outlasting).startAll().connect(PATIENT);
+        List<Running> all = prepare(TimedMethods.OF_STRUCTURES, client, client.session(), path);
+        cluster.nodes().forEach(node -> node.pause());
+        try {
+            makeCalls(all, Thread.ofPlatform().daemon()::start, System::nanoTime);
+        } finally {
+            cluster.nodes().forEach(node -> node.heal());
+        }
+        checkAfterwards(all);
+    }
+
+    @Test
+    void byCalls_eachEnds_andWhatComesLateGoesBack() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1).memory(256 << 20)) {
+            hang(cluster, AccessPath.AUTOMATIC);
+        }
+    }
+
+    @Test
+    void oneSidedInACluster_eachEnds_andWhatComesLateGoesBack() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(2).memory(256 << 20)) {
+            hang(cluster, AccessPath.ONE_SIDED);
+        }
+    }
+
+    @Test
+    void replicated_eachEnds_andWhatComesLateGoesBack(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(directory, 1)) {
+            hang(cluster, AccessPath.AUTOMATIC);
+        }
+    }
+
+    @Test
+    void aConsumerOfAnEmptyQueueIsNotLeftInDoubt() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1).options(TimedCallsContractTest::outlasting)) {
+            Relay relay = cluster.node(0).advertiseRelay();
+            RemoteQueue<Integer> queue = cluster.startAll().connect(PATIENT).queue("queue", Codec.INT).timeout(HOUR).open();
+            assertThat(queue.poll()).isNull();
+            relay.hold();
+            try {
+                assertThatThrownBy(() -> queue.poll(0, TimeUnit.SECONDS)).isInstanceOf(NodeUnavailableException.class);
+                assertThatThrownBy(() -> queue.async().poll(TIME).join()).hasCauseInstanceOf(NodeUnavailableException.class);
+            } finally {
+                relay.restore();
+            }
+        }
+    }
+
+    @Test
+    void aHealthyCallStaysOnItsThread() throws Exception {
+        List<Thread> threads = new CopyOnWriteArrayList<>();
+        Codec<Integer> noting = Codec.of("noting", (number, out) -> out.putInt(number), in -> {
+            threads.add(Thread.currentThread());
+            return in.getInt();
+        });
+        try (TestCluster cluster = TestCluster.inMemory(1).startAll()) {
+            RemoteQueue<Integer> queue = cluster.connect(PATIENT).queue("queue", noting).open();
+            for (int element = 0; element < 20; element++) {
+                queue.put(element);
+                assertThat(queue.poll(1, TimeUnit.HOURS)).isEqualTo(element);
+            }
+        }
+        assertThat(threads).contains(Thread.currentThread());
+    }
+
+    /// Connecting takes the first call several round trips, and together more than a second.
+    @Test
+    void aDistantNodeServesACallWithoutTime() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1).startAll();
+                Relay far = new Relay(cluster.node(0).port(), Duration.ofMillis(150));
+                Leasehold client = Leasehold.builder().nodes(far.address()).options(PATIENT).connect()) {
+            assertThat(client.lock("lock").tryLock(0, TimeUnit.SECONDS)).isTrue();
+            RemoteQueue<Integer> queue = client.queue("queue", Codec.INT).open();
+            for (int element = 0; element < 2; element++) {
+                assertThat(queue.offer(element, 0, TimeUnit.SECONDS)).isTrue();
+                assertThat(queue.poll(0, TimeUnit.SECONDS)).isEqualTo(element);
+            }
+        }
+    }
+}
