@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 enum Action {
     REBALANCE, DRAIN, DISCARD, REMOVE_MEMBER, DUMP_AND_RESTORE, COPY_AND_RESTORE, DESTROY, CONFIGURE, INSPECT, RENEW, REVOKE,
     RESTART, KILL, RESTART_ALL, PAUSE, CUT, STRANGER, WRONG_CLOCK, BUSY_SCHEDULER, INTERRUPTS, IDLE, FULL_NODE, FULL_CACHE, BURST,
-    CROWD, KILL_CLIENT, CLOSE_CLIENTS, THROTTLE, CLONE, REWIND, ROLL, PAUSE_CLIENT, HOLD, TAKE_STOCK, ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
+    CROWD, KILL_CLIENT, CLOSE_CLIENTS, THROTTLE, VOLATILE_FLOOD, TIMED_CALLS, CLONE, REWIND, ROLL, PAUSE_CLIENT, HOLD, TAKE_STOCK,
+    ONE_WAY_CUT, BAD_DISK, POWER_LOSS;
 
     /// Those that a seed can draw. The others are in the plans of the torture and the soak.
     static Stream<Action> drawn() {
@@ -36,7 +37,7 @@ enum Action {
             // A plan adds it together with the structures that the client uses.
             case KILL_CLIENT -> false;
             // A plan gives them a scene in which no data is lost.
-            case CLOSE_CLIENTS, THROTTLE -> false;
+            case CLOSE_CLIENTS, THROTTLE, VOLATILE_FLOOD, TIMED_CALLS -> false;
             default -> true;
         };
     }
@@ -71,6 +72,8 @@ enum Action {
             case RESTART, ROLL, KILL, PAUSE, CUT, HOLD, ONE_WAY_CUT -> Set.of(FailureExcuse.ONE_NODE_AWAY);
             case BURST, THROTTLE -> Set.of(FailureExcuse.SHORTAGE);
             case FULL_NODE, CROWD -> Set.of(FailureExcuse.SHORTAGE, FailureExcuse.OUTAGE);
+            case VOLATILE_FLOOD -> Set.of(FailureExcuse.SHORTAGE, FailureExcuse.VOLATILE_OUTAGE);
+            case TIMED_CALLS -> Set.of(FailureExcuse.OUTAGE);
             case REVOKE -> Set.of(FailureExcuse.REFUSAL, FailureExcuse.OUTAGE);
             case DRAIN, DISCARD, REMOVE_MEMBER -> Set.of(FailureExcuse.OUTAGE, FailureExcuse.FEWER_MEMBERS);
             case DUMP_AND_RESTORE, COPY_AND_RESTORE, CLONE, REWIND, DESTROY, RESTART_ALL, STRANGER, INTERRUPTS, BAD_DISK, POWER_LOSS ->

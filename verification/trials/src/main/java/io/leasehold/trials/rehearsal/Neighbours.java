@@ -34,7 +34,7 @@ record Neighbours(Site site, Journal journal) {
     static final String PREFIX = "ballast";
     /// The actions that leave such structures behind.
     static final Set<Action> ACTIONS = EnumSet.of(Action.FULL_NODE, Action.FULL_CACHE, Action.BURST, Action.CROWD, Action.INSPECT,
-            Action.CLOSE_CLIENTS, Action.THROTTLE);
+            Action.CLOSE_CLIENTS, Action.THROTTLE, Action.VOLATILE_FLOOD, Action.TIMED_CALLS);
     private static final Duration FILLING = Duration.ofSeconds(8);
     private static final int CLIENTS_MAX = 120;
     private static final long SLOW_BYTES_PER_SECOND = 12_500_000;

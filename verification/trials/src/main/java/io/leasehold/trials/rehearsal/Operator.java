@@ -189,6 +189,8 @@ final class Operator implements Environment {
             case BURST -> neighbours.burst(random, time);
             case CLOSE_CLIENTS -> new ClosingClients(site, journal, neighbours.drawReplicas(random)).rehearse(random, time);
             case THROTTLE -> neighbours.uploadThroughSlowLinks(random, time);
+            case VOLATILE_FLOOD -> new VolatileFlood(site, journal).rehearse(random);
+            case TIMED_CALLS -> new HungNodes(site, journal, neighbours.drawReplicas(random)).rehearse(random);
             case CROWD -> neighbours.crowd(random, time);
             case KILL_CLIENT, PAUSE_CLIENT -> {
                 pass(site.deployment.crew().interval().multipliedBy(random.nextInt(100)).dividedBy(200));

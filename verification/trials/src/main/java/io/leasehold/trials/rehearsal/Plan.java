@@ -100,7 +100,20 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         Plan plan = new Plan(seed, deployment, structures, scenes);
         // The torture's nodes come with histories of their own.
         return (!deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan).withOrders(actions, random)
-                .withDepartures(random);
+                .withDepartures(random).withOwnScene(Action.VOLATILE_FLOOD, deployment.isDurable, random)
+                .withOwnScene(Action.TIMED_CALLS, Action.PAUSE.suits(deployment), random);
+    }
+
+    /// Gives half of the plans that it suits a scene with this action alone, whose check no other fault may excuse.
+    private Plan withOwnScene(Action action, boolean suits, RandomGenerator random) {
+        return suits && !deployment.hasDisks && random.nextBoolean() ? with(random.nextInt(1, scenes.size() + 1),
+                List.of(new Step(action, random.nextLong()))) : this;
+    }
+
+    private Plan with(int position, List<Step> scene) {
+        List<List<Step>> more = new ArrayList<>(scenes);
+        more.add(position, scene);
+        return new Plan(seed, deployment, structures, List.copyOf(more));
     }
 
     /// Gives most plans a scene in which clients close amid their work, or the links are slow, or both.
@@ -110,9 +123,7 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         if (deployment.hasDisks || actions.isEmpty()) {
             return this;
         }
-        List<List<Step>> more = new ArrayList<>(scenes);
-        more.add(random.nextInt(1, scenes.size() + 1), actions.stream().map(action -> new Step(action, random.nextLong())).toList());
-        return new Plan(seed, deployment, structures, List.copyOf(more));
+        return with(random.nextInt(1, scenes.size() + 1), actions.stream().map(action -> new Step(action, random.nextLong())).toList());
     }
 
     /// Gives most durable deployments a scene with a clone, a rewind or a rolling restart. The first scene stays the one that kills.
@@ -122,9 +133,7 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         if (suitable.isEmpty() || random.nextInt(4) == 0) {
             return this;
         }
-        List<List<Step>> more = new ArrayList<>(scenes);
-        more.add(random.nextInt(1, scenes.size() + 1), drawScene(suitable, others, random));
-        return new Plan(seed, deployment, structures, List.copyOf(more));
+        return with(random.nextInt(1, scenes.size() + 1), drawScene(suitable, others, random));
     }
 
     /// Adds a map, a queue and a counter with histories, and kills a client of theirs amid the first scene.

@@ -124,7 +124,8 @@ abstract class RehearsedStructure<H extends AutoCloseable> {
 
     /// Whether it may have been out of reach at some time since `begin`.
     final boolean mayBeAway(long begin) {
-        return excuses.covers(FailureExcuse.OUTAGE, begin) || (replicas < 3 && excuses.covers(FailureExcuse.ONE_NODE_AWAY, begin));
+        return excuses.covers(FailureExcuse.OUTAGE, begin) || (replicas < 3 && excuses.covers(FailureExcuse.ONE_NODE_AWAY, begin))
+                || (replicas == 0 && excuses.covers(FailureExcuse.VOLATILE_OUTAGE, begin));
     }
 
     /// The options that it has drawn.

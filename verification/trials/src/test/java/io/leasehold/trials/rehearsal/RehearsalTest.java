@@ -30,8 +30,9 @@ final class RehearsalTest {
     void aRunFindsNothing(long seed, boolean killsClient, @TempDir Path root) throws IOException {
         Coverage coverage = new Coverage();
         StringBuilder journal = new StringBuilder();
-        // Closes and slow links have a test of their own.
-        Plan plan = Plan.draw(seed).only(EnumSet.complementOf(EnumSet.of(Action.CLOSE_CLIENTS, Action.THROTTLE)));
+        // These have tests of their own.
+        Plan plan = Plan.draw(seed)
+                .only(EnumSet.complementOf(EnumSet.of(Action.CLOSE_CLIENTS, Action.THROTTLE, Action.VOLATILE_FLOOD, Action.TIMED_CALLS)));
         assertThat(Rehearsal.run(plan, root, coverage, journal::append).orElse("")).isEmpty();
         assertThat(coverage.operations()).isGreaterThan(20);
         assertThat(journal.indexOf("the killed client holds nothing") >= 0).as("%s", journal).isEqualTo(killsClient);
@@ -70,6 +71,18 @@ final class RehearsalTest {
         Set<String> others = Set.of("shell", "demo", "probe", "policy", "completion", "help");
         assertThat(Sets.difference(all.getSubcommands().keySet(), others)).contains("drain", "watch")
                 .allSatisfy(command -> assertThat(sources.indexOf("\"" + command + "\"")).as(command).isPositive());
+    }
+
+    /// The scene of timed calls limits their wall-clock time, so only the long tier runs it.
+    @Test
+    @Tag("long")
+    void membersAreFloodedAndHang(@TempDir Path root) throws IOException {
+        Plan plan = LongStream.iterate(0, seed -> seed + 1).mapToObj(Plan::draw)
+                .map(drawn -> drawn.only(Set.of(Action.VOLATILE_FLOOD, Action.TIMED_CALLS)))
+                .filter(drawn -> drawn.scenes().size() == 2).findFirst().orElseThrow();
+        StringBuilder journal = new StringBuilder();
+        assertThat(Rehearsal.run(plan, root, new Coverage(), journal::append).orElse("")).isEmpty();
+        assertThat(journal).contains("has worked beside the flood", "calls have ended while the nodes hung");
     }
 
     @Test
