@@ -20,11 +20,15 @@ import io.leasehold.replication.TimedMethods.End;
 import io.leasehold.replication.TimedMethods.Row;
 import io.leasehold.replication.TimedMethods.Site;
 import io.leasehold.replication.TimedMethods.Trial;
+import io.leasehold.replication.raft.Timeouts;
+import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.testkit.simulation.SimulatedDevice;
 import io.leasehold.testkit.simulation.SimulatedProcess;
 import io.leasehold.testkit.simulation.Simulation;
@@ -292,6 +296,31 @@ final class TimedCallsContractTest {
     void replicated_eachEnds_andWhatComesLateGoesBack(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.durable(directory, 1)) {
             hang(cluster, AccessPath.AUTOMATIC);
+        }
+    }
+
+    /// The election outlasts the grace.
+    @Test
+    void aFailOverFailsNoConsumer(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(directory, 3).timeouts(new Timeouts(Duration.ofMillis(1500))).partitionable()) {
+            Leasehold client = cluster.startAll().connect();
+            RemoteQueue<Integer> queue = client.queue("queue", Codec.INT).timeout(HOUR).replicasOn(0, 1, 2).open();
+            RemoteWorkQueue<Integer> jobs = client.workQueue("jobs", Codec.INT).timeout(HOUR).replicasOn(0, 1, 2).open();
+            queue.addAll(List.of(1, 2, 3));
+            jobs.add(4);
+            Replicas.awaitInSync(client, 1, 0, 1, 2);
+            cluster.network().isolate(Replicas.leader(client, 1), true);
+
+            List<Integer> taken = new ArrayList<>();
+            List<Job<Integer>> received = new ArrayList<>();
+            while (taken.size() < 3 || received.isEmpty()) {
+                queue.drainTo(taken, 1, Duration.ZERO);
+                received.addAll(jobs.receive(1, TIME));
+            }
+
+            assertThat(taken).containsExactly(1, 2, 3);
+            assertThat(received).map(Job::value).containsExactly(4);
+            cluster.network().partition((_, _) -> true, false);
         }
     }
 

@@ -6,15 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.primitives.Ints;
 import io.leasehold.lease.CapacityException;
-import io.leasehold.lease.NodeUnavailableException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rig.Child;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
 import java.nio.file.Path;
@@ -100,15 +97,6 @@ final class WorkQueueCrashTest {
         }
     }
 
-    /// A call without time does not outwait an election.
-    private static List<Job<byte[]>> receiveNow(RemoteWorkQueue<byte[]> queue) throws InterruptedException {
-        try {
-            return queue.receive(2, Duration.ZERO);
-        } catch (NodeUnavailableException | OutcomeUnknownException _) {
-            return List.of();
-        }
-    }
-
     /// Consumers acknowledge even jobs and release odd ones. The jobs are long enough to cause snapshots.
     @Test
     void eachJobIsAcknowledgedOrDeadExactlyOnce_throughFailOversAndARestart() throws Exception {
@@ -122,7 +110,7 @@ final class WorkQueueCrashTest {
             queue.add(new byte[0], Duration.ofDays(1));
             List<Future<Object>> consumers = Stream.generate(() -> threads.submit(() -> {
                 while (!isOver.get()) {
-                    for (Job<byte[]> job : receiveNow(queue)) {
+                    for (Job<byte[]> job : queue.receive(2, Duration.ZERO)) {
                         int number = Ints.fromByteArray(job.value());
                         assertThat(deliveries.add(List.of(number, job.deliveries()))).isTrue();
                         if (number % 2 == 1) {

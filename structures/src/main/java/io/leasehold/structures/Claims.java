@@ -22,6 +22,13 @@ final class Claims<E> {
         taker = store.taker(waitNanos);
     }
 
+    /// As after a take from an empty queue.
+    static <E> Claims<E> none(QueueStore<E> store) {
+        Claims<E> none = new Claims<>(store);
+        none.isLast = true;
+        return none;
+    }
+
     /// Adds up to `most` elements, also if it throws.
     ///
     /// @param waits whether to wait for an unreachable node

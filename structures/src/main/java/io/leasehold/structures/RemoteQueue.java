@@ -83,7 +83,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// *Timed calls* end by their time plus a *grace*, also if the node hangs: a second, and 16 round trips to the node. They then throw
 /// [OutcomeUnknownException] if a request to put or take is in flight, and else [io.leasehold.lease.NodeUnavailableException]. An element
-/// that arrives later goes back to the head of the queue. The codec may run on a thread of the library.
+/// that arrives later goes back to the head of the queue. During a fail-over, a consumer instead gets no element. The codec may run on a
+/// thread of the library.
 ///
 /// *Interruption* ends a call within the grace. If the element has arrived by then, it is returned and the thread stays interrupted. The
 /// thread also stays so if the call ends in doubt.
@@ -202,7 +203,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// Takes up to `most` elements in one attempt of a timed call.
     private Claims<E> takeFor(Call call, int most, boolean waits, long waitNanos) {
         Claims<E> claims = new Claims<>(store, waitNanos);
-        return call.attempt(() -> claims.beginTake(most), () -> {
+        return call.take(() -> claims.beginTake(most), () -> {
             int kept = 0;
             try {
                 claims.take(most, waits);
@@ -215,7 +216,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
                     rest.clear();
                 }
             }
-        }, late -> settle(late, 0));
+        }, late -> settle(late, 0), () -> Claims.none(store));
     }
 
     /// Acknowledges the first elements, and gives the others back.

@@ -228,9 +228,9 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         List<Job<E>> received = line.await(timeoutNanos, () -> {
             try {
                 // Dead letters need another request for their reasons.
-                List<Job<E>> jobs = call.isOverrun() ? List.of() : call.attempt(
+                List<Job<E>> jobs = call.isOverrun() ? List.of() : call.take(
                         () -> receive.isDead() ? null : store.get().begin(receive, this::jobsIn),
-                        () -> store.get().apply(queue -> jobsIn(queue, queue.run(receive, timeoutNanos == 0))), this::giveBack);
+                        () -> store.get().apply(queue -> jobsIn(queue, queue.run(receive, timeoutNanos == 0))), this::giveBack, List::of);
                 return jobs.isEmpty() ? null : jobs;
             } catch (OutcomeUnknownException e) {
                 if (call.leftNanos() <= 0) {

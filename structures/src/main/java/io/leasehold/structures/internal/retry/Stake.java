@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.retry;
 
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ public final class Stake {
     private static final int LEFT = 2;
 
     private final AtomicInteger state;
+    private volatile boolean mayAwaitElection;
 
     /// @param isRaised whether a change has been sent already
     public Stake(boolean isRaised) {
@@ -37,6 +39,17 @@ public final class Stake {
 
     boolean isRaised() {
         return (state.get() & RAISED) != 0;
+    }
+
+    boolean mayAwaitElection() {
+        return mayAwaitElection;
+    }
+
+    /// Notes how many replicas the group has to which this thread's attempt goes.
+    public static void noteReplicas(IntSupplier count) {
+        if (CURRENT.isBound() && count.getAsInt() > 1) {
+            CURRENT.get().mayAwaitElection = true;
+        }
     }
 
     /// Whether this thread's attempt may have an effect.

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -40,6 +41,10 @@ public final class TimedCalls {
     private final LongSupplier clock;
     private final LongSupplier graceNanos;
     private final Set<Left> left = ConcurrentHashMap.newKeySet();
+    /// The failure of an attempt that may have taken something after its consumer was told of nothing.
+    private final AtomicReference<@Nullable LeaseException> untold = new AtomicReference<>();
+    /// Whether the last attempt to end has found its node or its majority away.
+    private volatile boolean isAway;
 
     /// An attempt whose caller has left.
     ///
@@ -116,8 +121,25 @@ public final class TimedCalls {
         /// @throws NodeUnavailableException if the caller leaves, and the attempt has no lasting effect
         /// @throws OutcomeUnknownException if the caller leaves while something is at [Stake]
         public <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack) {
-            if (!left.isEmpty()) {
-                awaitTurn();
+            return attempt(quick, whole, giveBack, null);
+        }
+
+        /// As [#attempt], for a consumer. One that leaves while its group may be electing a leader gets `nothing`, since a fail-over is no
+        /// outage. If that attempt then ends in doubt, the next one throws its failure.
+        public <T> T take(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack, Supplier<T> nothing) {
+            LeaseException doubt = untold.get();
+            if (doubt != null && untold.compareAndSet(doubt, null)) {
+                throw OutcomeUnknownException.of(what + " has ended in doubt after an earlier caller left: " + doubt.getMessage(), doubt);
+            }
+            return attempt(quick, whole, giveBack, nothing);
+        }
+
+        private <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack, @Nullable Supplier<T> nothing) {
+            if (!left.isEmpty() && !awaitTurn()) {
+                if (nothing != null && !isAway && left.stream().allMatch(one -> one.stake.mayAwaitElection())) {
+                    return nothing.get();
+                }
+                throw failure(false);
             }
             Begun<T> begun = tryQuickly(quick);
             if (begun != null && begun.isDone()) {
@@ -127,18 +149,22 @@ public final class TimedCalls {
             T result = handOver(stake, begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
                 Stake.lower(false);
                 return whole.get();
-            }), giveBack);
-            if (result == null) {
-                throw failure(stake.leave());
+            }), giveBack, doubt -> untold.set(nothing != null && stake.mayAwaitElection() ? doubt : null));
+            if (result != null) {
+                return result;
             }
-            return result;
+            boolean isAtStake = stake.leave();
+            if (nothing != null && !isAway && stake.mayAwaitElection()) {
+                return nothing.get();
+            }
+            throw failure(isAtStake);
         }
 
         /// As [#attempt], for a step that settles what the call has taken. It goes on if the caller leaves, and this returns `null` then.
         public <T> @Nullable T finish(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole) {
             Begun<T> begun = tryQuickly(quick);
             return begun != null && begun.isDone() ? begun.outcome().get() : handOver(new Stake(true),
-                    begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), whole), _ -> { });
+                    begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), whole), _ -> { }, _ -> { });
         }
 
         /// What it returns has an outcome if it is done.
@@ -153,27 +179,30 @@ public final class TimedCalls {
             return begun;
         }
 
-        /// An attempt must not overtake an element that is about to arrive, or to go back.
-        private void awaitTurn() {
+        /// An attempt must not overtake an element that is about to arrive, or to go back. Returns false if the caller has to leave.
+        private boolean awaitTurn() {
             Stake none = new Stake(false);
             CompletableFuture<?>[] all = left.stream().map(Left::over).toArray(CompletableFuture<?>[]::new);
-            if ((all.length >= LEFT_MAX && !await(CompletableFuture.anyOf(all), none)) || !await(endOfStakes(), none)) {
-                throw failure(false);
-            }
+            return (all.length < LEFT_MAX || await(CompletableFuture.anyOf(all), none)) && await(endOfStakes(), none);
         }
 
         /// Returns `null` if the caller has left.
-        private <T> @Nullable T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack) {
+        private <T> @Nullable T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack, Consumer<LeaseException> onLateDoubt) {
             CompletableFuture<T> outcome = new CompletableFuture<>();
             CompletableFuture<?> over = new CompletableFuture<>();
             workers.start(() -> {
                 try {
                     T result = stake.run(attempt);
+                    isAway = false;
                     if (!outcome.complete(result)) {
                         giveBack.accept(result);
                     }
                 } catch (RuntimeException | Error e) {
+                    isAway = e instanceof NodeUnavailableException || e instanceof OutcomeUnknownException;
                     if (!outcome.completeExceptionally(e)) {
+                        if (e instanceof OutcomeUnknownException doubt) {
+                            onLateDoubt.accept(doubt);
+                        }
                         LOG.log(System.Logger.Level.DEBUG, what + " has failed after its caller left", e);
                     }
                 } finally {
