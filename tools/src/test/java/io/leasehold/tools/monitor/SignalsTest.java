@@ -153,7 +153,8 @@ final class SignalsTest {
             Await.until(TestCluster.LONG, "the rest of the unallocated memory is reserved",
                     () -> (long) (metric(monitor, "area", "free") + metric(monitor, "area", "reserved"))
                             == cluster.node(0).embedded().report().memory().freeBytes());
-            assertThat(metric(monitor, "area", "reserved")).isGreaterThan(0.2 * (16 << 20));
+            // The reserve leaves a sixteenth to unreplicated data.
+            assertThat(metric(monitor, "area", "reserved")).isGreaterThan((0.2 - 1.0 / 16) * (16 << 20));
             assertThat(List.of("disk", "locks", "replicated_names", "java_heap"))
                     .allSatisfy(limit -> assertThat(metric(monitor, "limit", limit)).as(limit).isStrictlyBetween(0.0, 1.0));
             awaitReady(monitor);
