@@ -21,7 +21,7 @@ public sealed interface LockHolder {
     record OfCluster(String principal, long token) implements LockHolder {
     }
 
-    /// @param session as `leasehold clients` numbers it
+    /// A hold of one session, which has the number that `leasehold clients` shows.
     record AtNode(String principal, int node, long session) implements LockHolder {
     }
 
