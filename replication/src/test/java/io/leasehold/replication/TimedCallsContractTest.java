@@ -303,17 +303,22 @@ final class TimedCallsContractTest {
     @Test
     void aFailOverFailsNoConsumer(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.durable(directory, 3).timeouts(new Timeouts(Duration.ofMillis(1500))).partitionable()) {
-            Leasehold client = cluster.startAll().connect();
-            RemoteQueue<Integer> queue = client.queue("queue", Codec.INT).timeout(HOUR).replicasOn(0, 1, 2).open();
-            RemoteWorkQueue<Integer> jobs = client.workQueue("jobs", Codec.INT).timeout(HOUR).replicasOn(0, 1, 2).open();
+            cluster.startAll().awaitFormed();
+            Leasehold client = cluster.connect();
+            assertThat(client.lockBuilder("first").timeout(HOUR).open().tryLock(1, TimeUnit.HOURS)).isTrue();
+            int leader = Replicas.leader(client, 0);
+            int[] members = {leader, (leader + 1) % 3, (leader + 2) % 3};
+            RemoteQueue<Integer> queue = client.queue("queue", Codec.INT).timeout(HOUR).replicasOn(members).open();
+            RemoteWorkQueue<Integer> jobs = client.workQueue("jobs", Codec.INT).timeout(HOUR).replicasOn(members).open();
             queue.addAll(List.of(1, 2, 3));
             jobs.add(4);
             Replicas.awaitInSync(client, 1, 0, 1, 2);
-            cluster.network().isolate(Replicas.leader(client, 1), true);
+            cluster.network().isolate(leader, true);
 
             List<Integer> taken = new ArrayList<>();
             List<Job<Integer>> received = new ArrayList<>();
-            while (taken.size() < 3 || received.isEmpty()) {
+            for (boolean isHeld = false; taken.size() < 3 || received.isEmpty() || !isHeld;) {
+                isHeld = isHeld || client.lock("second").tryLock(0, TimeUnit.SECONDS);
                 queue.drainTo(taken, 1, Duration.ZERO);
                 received.addAll(jobs.receive(1, TIME));
             }

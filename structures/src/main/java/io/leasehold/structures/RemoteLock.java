@@ -63,7 +63,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The lock is not strictly fair. A method waits for an unreachable node or majority until the [timeout][LockBuilder#timeout], and throws
 /// [NodeUnavailableException]. [#tryLock(long, TimeUnit)] does so at the latest a *grace* after its own time: a second, plus 16 round trips
-/// to the node. An interrupt ends it, and [#lockInterruptibly], within the grace too. The client releases a lock that is granted later.
+/// to the node. Among several members it then returns `false` instead, since they may only be electing a leader. An interrupt ends it, and
+/// [#lockInterruptibly], within the grace too. The client releases a lock that is granted later.
 ///
 /// Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each time.
 public final class RemoteLock implements Lock, RemoteStructure {
@@ -183,7 +184,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
                 }
             } while (contender.left().isPositive() && !isCancelled.getAsBoolean());
         } catch (NodeUnavailableException e) {
-            if (!isCancelled.getAsBoolean()) {
+            if (!isCancelled.getAsBoolean() && !call.hasEndedInFailOver()) {
                 throw e;
             }
         }

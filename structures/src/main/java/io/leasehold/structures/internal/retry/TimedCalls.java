@@ -89,6 +89,7 @@ public final class TimedCalls {
         private final BooleanSupplier isCancelled;
         /// How much of the grace is spent. It grows by slices, so that a pause of this process does not use it up.
         private long overrunNanos;
+        private @Nullable Stake last;
 
         private Call(long timeoutNanos, BooleanSupplier isCancelled) {
             this.timeoutNanos = timeoutNanos;
@@ -106,6 +107,11 @@ public final class TimedCalls {
 
         public long graceNanos() {
             return graceNanos.getAsLong();
+        }
+
+        /// Whether its time has run out while its group may have been electing a leader.
+        public boolean hasEndedInFailOver() {
+            return leftNanos() <= 0 && last != null && last.mayAwaitElection();
         }
 
         /// Whether attempts have taken so much of the grace that no last one should follow.
@@ -146,6 +152,7 @@ public final class TimedCalls {
                 return Objects.requireNonNull(begun.outcome().get());
             }
             Stake stake = new Stake(begun != null && begun.isUpdate());
+            last = stake;
             T result = handOver(stake, begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
                 Stake.lower(false);
                 return whole.get();
