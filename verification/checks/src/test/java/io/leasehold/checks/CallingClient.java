@@ -3,6 +3,8 @@ package io.leasehold.checks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.AccessPath;
@@ -43,8 +45,14 @@ final class CallingClient implements AutoCloseable {
     private RemoteHashMap<Integer, String> mapped;
 
     CallingClient(Link link, List<EndpointAddress> nodes) {
-        client = DurableClient.connect(link, nodes);
-        neighbour = DurableClient.connect(Link.SHARED_MEMORY, nodes);
+        client = connect(link, nodes);
+        neighbour = connect(Link.SHARED_MEMORY, nodes);
+    }
+
+    /// If a busy node is silent for a quarter of the request timeout, a client drops its stream, and `open` falls back to leases.
+    private static Leasehold connect(Link link, List<EndpointAddress> nodes) {
+        SessionOptions patient = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)).withTimeouts(TIMEOUT, TIMEOUT);
+        return Leasehold.builder().nodes(DurableClient.list(nodes)).options(patient).connect();
     }
 
     /// Takes a link and the addresses of the nodes. Runs the step that each line of the standard input names, and then prints the line.
