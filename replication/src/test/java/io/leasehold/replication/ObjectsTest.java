@@ -25,6 +25,7 @@ import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
@@ -302,8 +303,8 @@ final class ObjectsTest {
             cluster.stop(1);
             cluster.start(1);
             Replicas.awaitInSync(client, GROUP, 0, 1);
-            client.members().remove(0);
-            assertThat(cluster.node(0).whenEnded()).succeedsWithin(LONG);
+            GroupMoves.of(client, LONG, _ -> { }).move(GROUP, List.of(1, 0));
+            cluster.awaitMembers("the mended member leads", members -> Replicas.leader(members, GROUP) == 1);
             assertThat(sum.apply(new byte[1])).isEqualTo(total + 1);
             assertThat(ledger.apply(READ)).isOne();
         }
