@@ -116,6 +116,7 @@ final class RaftRpcHandler {
         if (!lost().allow(request)) {
             throw new IOException("this node was put back in time, and may have promised more than the candidate has");
         }
+        DormantVoter.wake(division);
         RequestVoteReplyProto reply = server.requestVote(request);
         if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
             replica.promises().keepTerm(request.getCandidateTerm());

@@ -28,6 +28,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
@@ -51,6 +52,8 @@ public final class Transport implements RaftServerRpc {
     static final int LEND = 9;
     /// The last piece of a snapshot waits for the sync of all.
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(60);
+    /// Ratis does not tell a sender when the log has synced.
+    private static final Duration SYNC_POLL = Duration.ofMillis(1);
 
     private final Peers peers;
     private final IntFunction<@Nullable RunningReplica> replicas;
@@ -190,8 +193,29 @@ public final class Transport implements RaftServerRpc {
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request) throws IOException {
+        if (request.getEntriesCount() > 0) {
+            syncFirstIfMembersChange(request);
+        }
         return AppendEntriesReplyProto.parseFrom(
                 send(APPEND, request.getServerRequest(), request.getLeaderTerm(), limitCommit(request), node.timeouts().append()));
+    }
+
+    /// Ratis sends entries while it syncs them, so a follower may have more than its leader after a crash. One that is leaving the group
+    /// would then refuse its vote, and Ratis does not let it campaign itself. A group that needs that vote would never have a leader again.
+    private void syncFirstIfMembersChange(AppendEntriesRequestProto request) throws IOException {
+        RaftServer.Division division = sender(request.getServerRequest()).division();
+        RaftConfiguration members = division.getRaftConf();
+        // Ratis adopts a configuration only after it has logged it.
+        boolean isChanging = !members.getPreviousPeers().isEmpty()
+                || members.getPeer(RaftPeerId.valueOf(request.getServerRequest().getReplyId())) == null
+                || request.getEntriesList().stream().anyMatch(entry -> entry.getConfigurationEntry().getOldPeersCount() > 0);
+        long startNanos = node.clock().getAsLong();
+        while (isChanging && division.getRaftLog().getFlushIndex() < request.getEntriesList().getLast().getIndex()) {
+            if (node.clock().getAsLong() - startNanos > node.timeouts().append().toNanos()) {
+                throw new Undelivered("this node is still syncing the entries", null);
+            }
+            SnapshotTransfers.pause(SYNC_POLL);
+        }
     }
 
     /// A follower may commit only what an append has matched with the leader's log. If the append names no previous entry, Ratis counts

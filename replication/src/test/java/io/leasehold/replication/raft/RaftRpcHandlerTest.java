@@ -119,12 +119,23 @@ final class RaftRpcHandlerTest {
 
     private void startGroups(Random random) {
         groups = new Groups(data, new Peers(Peers.Seeds.of(client.session()), this::playPeer, System::nanoTime),
-                new GroupContext(new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, random, _ -> { }),
-                        ObjectHost.load(System::nanoTime),
-                        System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random, _ -> 0,
-                        new Timeouts(Duration.ofSeconds(30)), () -> false,
-                        () -> NodeHealth.WELL, new Activity(System::nanoTime), new Guard(), logged -> logged, failure::complete));
+                context(random, Duration.ofSeconds(30)));
         groups.start();
+    }
+
+    private GroupContext context(Random random, Duration electionTimeout) {
+        return new GroupContext(new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, random, _ -> { }),
+                ObjectHost.load(System::nanoTime), System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random,
+                _ -> 0, new Timeouts(electionTimeout), () -> false, () -> NodeHealth.WELL, new Activity(System::nanoTime), new Guard(),
+                logged -> logged, failure::complete);
+    }
+
+    /// Sends for the replicas of node 0, and counts the messages that leave the node. None gets a response.
+    private Transport transport(AtomicInteger sent, Duration electionTimeout) {
+        return new Transport(new Peers(Peers.Seeds.of(client.session()), (node, request, timeout) -> {
+            sent.incrementAndGet();
+            return playPeer(node, request, timeout);
+        }, System::nanoTime), groups::listening, context(new Random(3), electionTimeout));
     }
 
     /// Nobody votes.
@@ -286,6 +297,82 @@ final class RaftRpcHandlerTest {
         assertThat(groups.progress().getFirst().voters()).hasSize(2);
         assertAcknowledged(append(2, "of a leader that has never had that configuration"));
         assertThat(groups.progress().getFirst().voters()).hasSize(3);
+    }
+
+    /// The entry that begins a change from the first two nodes to some of them.
+    private static LogEntryProto changeTo(List<Layout.Member> members) {
+        RaftConfigurationProto.Builder peers = RaftConfigurationProto.newBuilder();
+        Names.peers(FOUNDERS.subList(0, 2)).forEach(peer -> peers.addOldPeers(peer.getRaftPeerProto()));
+        Names.peers(members).forEach(peer -> peers.addPeers(peer.getRaftPeerProto()));
+        return LogEntryProto.newBuilder().setTerm(1).setIndex(0).setConfigurationEntry(peers).build();
+    }
+
+    private static RaftRpcRequestProto toNode1(int group) {
+        return from(0).toBuilder().setReplyId(Names.peer(1, 0).toByteString())
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(Names.group(group).toByteString())).build();
+    }
+
+    /// The node that stays needs that vote if it loses the lead halfway through the change.
+    @Test
+    void aReplicaThatIsLeavingItsGroupVotesAfterARestart() throws IOException {
+        disk.countDown();
+        assertAcknowledged(send(Transport.APPEND, AppendEntriesRequestProto.newBuilder().setServerRequest(from(1)).setLeaderTerm(1)
+                .setLeaderCommit(-1).addEntries(changeTo(FOUNDERS.subList(1, 2))).build()));
+        checkAtNextStart();
+        startGroups(new Random(2));
+
+        RequestVoteRequestProto.Builder request = RequestVoteRequestProto.newBuilder().setServerRequest(from(1))
+                .setCandidateLastEntry(TermIndex.valueOf(1, 0).toProto());
+        for (boolean isPreVote : List.of(true, false)) {
+            byte[] reply = send(Transport.VOTE, request.setPreVote(isPreVote).setCandidateTerm(isPreVote ? 1 : 2).build()).join();
+            assertThat(RequestVoteReplyProto.parseFrom(reply).getServerReply().getSuccess()).isTrue();
+        }
+        assertAcknowledged(send(Transport.APPEND, AppendEntriesRequestProto.newBuilder().setServerRequest(from(1)).setLeaderTerm(2)
+                .setLeaderCommit(-1).setPreviousLog(TermIndex.valueOf(1, 0).toProto()).build()));
+    }
+
+    /// After a crash of the leader, the node that leaves would have the longer log, and could neither lead nor vote for the other.
+    @Test
+    void aChangeOfMembersLeavesTheLeaderOnlyAfterItsSync() {
+        AppendEntriesRequestProto.Builder request =
+                AppendEntriesRequestProto.newBuilder().setLeaderCommit(-1).addEntries(changeTo(FOUNDERS.subList(0, 1)));
+        CompletableFuture<byte[]> _ = send(Transport.APPEND, request.setServerRequest(from(1)).setLeaderTerm(1).build());
+        AtomicInteger sent = new AtomicInteger();
+        Transport transport = transport(sent, Duration.ofSeconds(30));
+
+        CompletableFuture<Void> sending = CompletableFuture.runAsync(() -> assertThatThrownBy(
+                () -> transport.appendEntries(request.setServerRequest(toNode1(GROUP)).build())).hasMessageContaining("does not respond"),
+                Thread::startVirtualThread);
+
+        assertThat(sending.copy()).failsWithin(EARLY);
+        assertThat(sent).hasValue(0);
+        disk.countDown();
+        assertThat(sending).succeedsWithin(LONG);
+        assertThat(sent).hasValue(1);
+    }
+
+    /// Ratis stamps a piece with the replica's present term, so a follower would take a deposed sender for the leader of that term.
+    @Test
+    void onlyTheLeaderOfATermSendsAPieceOfASnapshotInIt() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "entry"));
+        int own = GROUP + 1;
+        groups.ensure(own, FOUNDERS.subList(0, 1));
+        Await.until(LONG, "it leads", () -> groups.proposer(own).logMicros().isPresent());
+        long ownTerm = groups.progress().getLast().term();
+        AtomicInteger sent = new AtomicInteger();
+        Transport transport = transport(sent, Duration.ofMillis(100));
+        InstallSnapshotRequestProto.Builder piece = piece("a", false);
+        piece.getSnapshotChunkBuilder().setRequestIndex(1);
+
+        assertThatThrownBy(() -> transport.installSnapshot(piece.setServerRequest(toNode1(GROUP)).setLeaderTerm(term()).build()))
+                .as("a follower").hasMessageContaining("does not lead");
+        assertThatThrownBy(() -> transport.installSnapshot(piece.setServerRequest(toNode1(own)).setLeaderTerm(ownTerm + 1).build()))
+                .as("the leader of another term").hasMessageContaining("does not lead");
+        assertThat(sent).hasValue(0);
+
+        assertThatThrownBy(() -> transport.installSnapshot(piece.setLeaderTerm(ownTerm).build())).hasMessageContaining("does not respond");
+        assertThat(sent).hasValue(1);
     }
 
     @Test
