@@ -18,6 +18,7 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
@@ -70,19 +71,21 @@ final class GroupReconciler {
         groups.tick();
         CatalogueState catalogue = groups.catalogue();
         Layout layout = catalogue.layout();
+        if (layout.cluster() != 0) {
+            bindTo(layout, catalogue.logged().cluster());
+            rememberNewcomers(layout);
+        }
+        Layout newest = client.peers().layout();
+        Layout.Member me = newest.member(self).filter(this::isMe).orElse(null);
+        // The node's own copy may be empty: a replica that has restarted applies its log only when a leader calls, and none will.
+        if (me == null && newest.cluster() != 0 && newest.version() >= data.identity().generation()) {
+            return leaveCatalogue(newest);
+        }
         if (layout.cluster() == 0) {
             found();
             // A member that has moved gets no commits from the leader until it has registered its new address.
-            client.peers().layout().member(self).filter(me -> isMe(me) && !me.address().equals(admission.address()))
-                    .ifPresent(this::isRegistered);
+            Optional.ofNullable(me).filter(known -> !known.address().equals(admission.address())).ifPresent(this::isRegistered);
             return true;
-        }
-        bindTo(layout, catalogue.logged().cluster());
-        rememberNewcomers(layout);
-        Layout newest = client.peers().layout();
-        Layout.Member me = newest.member(self).filter(member -> member.generation() == data.identity().generation()).orElse(null);
-        if (me == null && newest.version() >= data.identity().generation()) {
-            return leaveCatalogue(newest);
         }
         if (me != null && isRegistered(me)) {
             keepReplicas(layout, catalogue);
@@ -135,17 +138,22 @@ final class GroupReconciler {
     /// The catalogue's group may need this node's vote to let it go, and its leader may be this node.
     private boolean leaveCatalogue(Layout layout) {
         Proposer proposer = groups.proposer(CATALOGUE);
+        groups.abandonIfStuck(CATALOGUE, voters(CATALOGUE, layout));
         if (proposer != null && proposer.isLeader() && groups.isIdle(CATALOGUE)) {
             groups.reconfigure(CATALOGUE, voters(CATALOGUE, layout));
         }
-        return !groups.consistsOf(CATALOGUE, voters(CATALOGUE, layout)) && !isGoneFromCatalogue();
+        return !groups.consistsOf(CATALOGUE, voters(CATALOGUE, layout)) && !isGoneFromCatalogue(layout);
     }
 
     /// Asks the other members, since a leader stops sending entries to a removed node, which may thus never see its own removal.
-    private boolean isGoneFromCatalogue() {
-        return neighbours.responding().stream().flatMap(node -> client.peers().describe(node, RETURN_AFTER).stream())
-                .flatMap(status -> status.replicas().stream())
-                .anyMatch(replica -> replica.group() == CATALOGUE && !replica.voters().isEmpty() && !replica.voters().contains(self));
+    private boolean isGoneFromCatalogue(Layout layout) {
+        return neighbours.responding().stream().filter(this::leadsCatalogue).flatMap(node -> layout.member(node).stream())
+                .anyMatch(leader -> groups.isDismissedBy(CATALOGUE, leader));
+    }
+
+    private boolean leadsCatalogue(int node) {
+        return client.peers().describe(node, RETURN_AFTER).stream().flatMap(status -> status.replicas().stream())
+                .anyMatch(replica -> replica.group() == CATALOGUE && replica.leader() == node);
     }
 
     private boolean isRegistered(Layout.Member me) {

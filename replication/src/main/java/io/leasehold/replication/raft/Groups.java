@@ -358,6 +358,11 @@ public final class Groups implements AutoCloseable {
                 && Set.copyOf(now.getAllPeers()).equals(Set.copyOf(Names.peers(wanted)));
     }
 
+    /// Whether `leader` confirms that the group has let this node go. It blocks.
+    public boolean isDismissedBy(int group, Layout.Member leader) {
+        return Dismissal.isConfirmed(group, server.getId(), Names.peer(leader.node(), leader.generation()), peers, node.timeouts().stall());
+    }
+
     /// Whether no reconfiguration or hand-over of the group is in progress here.
     public boolean isIdle(int group) {
         Future<?> chore = chores.get(group);
