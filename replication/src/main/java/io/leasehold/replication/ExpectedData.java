@@ -11,16 +11,22 @@ import java.util.stream.Collectors;
 /// Knows what a member's replicas will store when they have caught up, so that unreplicated data does not take their memory while they
 /// load, lag or move in. Thread-safe.
 final class ExpectedData {
+    private static final int NOBODY = -1;
+
     /// What each group stores elsewhere, or has stored in this node's last run.
     private final Map<Integer, Report> byGroup = new HashMap<>();
     private volatile long bytes;
 
-    private record Report(long storedBytes, boolean isOfLeader) {
+    /// @param leader the node that has told it, if that leads the group and responds
+    private record Report(long storedBytes, int leader) {
+        boolean isOfLeader() {
+            return leader != NOBODY;
+        }
     }
 
     /// @param lastRun what each group has stored when the node stopped
     ExpectedData(Map<Integer, Long> lastRun) {
-        lastRun.forEach((group, storedBytes) -> byGroup.put(group, new Report(storedBytes, false)));
+        lastRun.forEach((group, storedBytes) -> byGroup.put(group, new Report(storedBytes, NOBODY)));
         bytes = lastRun.values().stream().mapToLong(Long::longValue).sum();
     }
 
@@ -37,9 +43,14 @@ final class ExpectedData {
     /// Notes what another member has told. A follower's figure may be old, so it only stands in until a leader has told.
     synchronized void note(int node, List<Progress> replicas) {
         for (Progress replica : replicas) {
-            byGroup.merge(replica.group(), new Report(replica.storedBytes(), replica.leader() == node),
-                    (known, told) -> told.isOfLeader || (!known.isOfLeader && told.storedBytes > known.storedBytes) ? told : known);
+            byGroup.merge(replica.group(), new Report(replica.storedBytes(), replica.leader() == node ? node : NOBODY),
+                    (known, told) -> told.isOfLeader() || (!known.isOfLeader() && told.storedBytes > known.storedBytes) ? told : known);
         }
+    }
+
+    /// A silent leader's figure grows old, so the followers' count again.
+    synchronized void noteSilence(int node) {
+        byGroup.replaceAll((_, known) -> known.leader == node ? new Report(known.storedBytes, NOBODY) : known);
     }
 
     /// As [#note] while the replicas of the last run are loading, and cannot be compared yet.

@@ -37,6 +37,7 @@ final class PeerMonitor {
     private final Supplier<Optional<Groups>> groups;
     private final PeerRooms rooms;
     private final ExpectedData expected;
+    private final RoomPromise promise;
     private final RoomRefresh refresh;
     private final LongSupplier clock;
     private final LogRevisions revisions;
@@ -53,8 +54,9 @@ final class PeerMonitor {
     }
 
     PeerMonitor(int self, Peers peers, WallClocks clocks, Supplier<Optional<Groups>> groups, PeerRooms rooms, ExpectedData expected,
-            RoomRefresh refresh, LongSupplier clock) {
+            RoomPromise promise, RoomRefresh refresh, LongSupplier clock) {
         this.expected = expected;
+        this.promise = promise;
         this.refresh = refresh;
         this.rooms = rooms;
         this.self = self;
@@ -77,6 +79,7 @@ final class PeerMonitor {
         misses.keySet().retainAll(members);
         rooms.retain(members);
         compareReplicas();
+        reviewPromise();
         for (int node : members) {
             if (node != self && asking.add(node)) {
                 Threads.upkeep("leasehold-neighbour").start(() -> ask(node, aboutObjects, onResponse));
@@ -98,8 +101,9 @@ final class PeerMonitor {
             Optional<NodeAnswer.Status> status = describe(node);
             Heard before = heard.get(node);
             if (status.isPresent()) {
-                misses.remove(node);
+                // The promise ends with the silence, so the reserve has to follow the member's figures before.
                 noteRoom(node, status.get());
+                misses.remove(node);
                 heard.put(node, new Heard(before != null ? before.sinceNanos : clock.getAsLong(),
                         aboutObjects ? peers.support(node, TIMEOUT) : Optional.empty()));
                 revisions.follow(node, before == null);
@@ -107,10 +111,12 @@ final class PeerMonitor {
             } else {
                 heard.remove(node);
                 rooms.noteSilence(node);
+                expected.noteSilence(node);
                 if (misses.merge(node, 1, Integer::sum) == MISSES_PER_WARNING) {
                     LOG.log(Level.WARNING, "node {0} does not respond to node {1}: {2}", String.valueOf(node), String.valueOf(self),
                             peers.lastFailure(node).map(Throwable::getMessage).orElse("its address leads to no member of this cluster"));
                 }
+                reviewPromise();
             }
         } catch (IllegalStateException _) {
             // This node is closing.
@@ -130,6 +136,11 @@ final class PeerMonitor {
         groups.get().filter(_ -> layout.cluster() != 0).ifPresent(all -> expected.compare(all.progress(),
                 group -> layout.holders(group).contains(self),
                 group -> Optional.ofNullable(all.proposer(group)).filter(own -> own.logMicros().isPresent()).isPresent()));
+    }
+
+    private void reviewPromise() {
+        groups.get().ifPresent(all -> promise.review(all.progress(), responding().stream().flatMap(node -> peers.lastStatus(node).stream())
+                .flatMap(last -> last.status().replicas().stream()).toList(), misses));
     }
 
     private void askRoom(int node) {

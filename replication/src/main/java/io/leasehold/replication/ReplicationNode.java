@@ -88,6 +88,7 @@ public final class ReplicationNode implements DurableNode {
     private final Tls tls;
     private final Footprint footprint;
     private final ExpectedData expected;
+    private final RoomPromise promise;
     private final ReplicaReserve reserve;
     private final HeapGuard heap = new HeapGuard(Budget.OF_PROCESS);
     private final Timeouts timeouts;
@@ -213,8 +214,9 @@ public final class ReplicationNode implements DurableNode {
         tls = settings.tls();
         footprint = new Footprint(options.memoryBytes(), settings.pooledBytes());
         expected = new ExpectedData(Maps.toMap(data.identity().groups(), group -> GroupFiles.storedBytes(data.root(), group)));
+        promise = new RoomPromise(options.node(), this::replicaLimitBytes);
         reserve = new ReplicaReserve(options.memoryBytes() - settings.pooledBytes(), this::storedBytes,
-                () -> Math.max(expected.bytes(), receivedBytes()));
+                () -> Math.max(Math.max(expected.bytes(), promise.bytes()), receivedBytes()));
         this.timeouts = timeouts;
         health = new Health(options.node(), timeouts, options.clock());
         activity = new Activity(options.clock());
@@ -296,7 +298,7 @@ public final class ReplicationNode implements DurableNode {
                 number -> own.get().companion(members.get(number))), streams, options.clock());
         peers = others;
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
-        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, expected,
+        PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, expected, promise,
                 new RoomRefresh(reserve.marginBytes(), Budget.OF_PROCESS.heapBytes(), this::receivedBytes), options.clock());
         revisions = neighbours.revisions();
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
@@ -399,6 +401,10 @@ public final class ReplicationNode implements DurableNode {
             throw Footprint.heapTooSmall(Budget.OF_PROCESS.heapBytes(), Objects.requireNonNull(tables).storedBytes(), data,
                     Objects.requireNonNull(peers));
         }
+    }
+
+    private long replicaLimitBytes() {
+        return reserve.limitBytes();
     }
 
     private long storedBytes() {

@@ -38,6 +38,17 @@ final class ExpectedDataTest {
     }
 
     @Test
+    void aFollowersFigureCountsOnceTheLeaderIsSilent() {
+        ExpectedData expected = new ExpectedData(Map.of());
+        expected.note(1, storing(500, 1));
+        expected.noteSilence(1);
+        expected.note(2, storing(900, 1));
+
+        expected.compare(storing(500, -1), _ -> true, _ -> false);
+        assertThat(expected.bytes()).isEqualTo(900);
+    }
+
+    @Test
     void aReplicaThatLagsOrMovesInIsExpectedToStoreWhatItsLeaderDoes() {
         ExpectedData expected = new ExpectedData(Map.of());
         expected.note(1, storing(500, 1));

@@ -9,6 +9,7 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
@@ -18,6 +19,7 @@ import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.Subscription;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -204,6 +206,27 @@ final class ReserveTest implements RunSeed.Reported {
 
             Replicas.awaitInSync(client, 1, 0, 1, 2);
             assertThat(client.members().health(2).orElseThrow().troubles()).isEmpty();
+        }
+    }
+
+    @Test
+    void aMemberThatIsFilledWhileItIsCutOffCatchesUp() throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 3).memory(MEMORY_BYTES).partitionable().startAll()) {
+            Leasehold client = cluster.client(0, 1);
+            var orders = orders(client, 0, 1, 2);
+            write(orders, 0);
+            Replicas.awaitInSync(client, 1, 0, 1, 2);
+            Session hog = cluster.client(2).session().on(2);
+            ReplicaSignals signals = cluster.node(2).embedded().replicaSignals().orElseThrow();
+
+            cluster.network().isolate(2, false);
+            Await.until(LONG, "node 2 has noticed", () -> signals.reservedBytes() > MEMORY_BYTES / 2);
+            assertThat(untilRefused(_ -> hog.allocate(VALUE_BYTES))).hasMessageContaining("for its replicas");
+            IntStream.range(0, 50).forEach(batch -> write(orders, batch));
+            cluster.network().heal();
+
+            Replicas.awaitInSync(client, 1, 0, 1, 2);
+            awaitWrite(() -> assertThat(hog.allocate(MEMORY_BYTES / 16)).isNotNull());
         }
     }
 

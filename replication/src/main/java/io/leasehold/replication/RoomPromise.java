@@ -1,0 +1,54 @@
+package io.leasehold.replication;
+
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer.Progress;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/// Keeps the room of a member for its replicas while it is cut off from a group that can go on without it. That group's leader writes on
+/// the member's last report, and the member cannot learn how much. Thread-safe.
+final class RoomPromise {
+    /// The others name a dead leader until they have elected another, which takes fewer polls.
+    private static final int LEADER_MISSES = 10;
+
+    private final int self;
+    private final LongSupplier limitBytes;
+    private Set<Integer> cutOff = Set.of();
+    private volatile long bytes;
+
+    /// @param limitBytes what the replicas may store beside the unreplicated data of the moment
+    RoomPromise(int self, LongSupplier limitBytes) {
+        this.self = self;
+        this.limitBytes = limitBytes;
+    }
+
+    /// What the replicas must be able to store; 0 unless the member is cut off. It does not block.
+    long bytes() {
+        return bytes;
+    }
+
+    /// Decides anew whether the member is cut off. It stays so until its own polls succeed, since only they tell what it has missed.
+    ///
+    /// @param elsewhere the replicas of the members that respond
+    /// @param misses how many polls in a row each silent member has missed
+    synchronized void review(List<Progress> own, List<Progress> elsewhere, Map<Integer, Integer> misses) {
+        Set<Integer> before = cutOff;
+        cutOff = own.stream().filter(replica -> replica.group() != Place.CATALOGUE.group() && isOutOfReach(replica, elsewhere, misses))
+                .filter(replica -> before.contains(replica.group()) || replica.leader() < 0 || replica.leader() == self)
+                .map(Progress::group).collect(Collectors.toSet());
+        if (cutOff.isEmpty()) {
+            bytes = 0;
+        } else if (before.isEmpty()) {
+            bytes = limitBytes.getAsLong();
+        }
+    }
+
+    private static boolean isOutOfReach(Progress replica, List<Progress> elsewhere, Map<Integer, Integer> misses) {
+        return 2 * replica.voters().stream().filter(misses::containsKey).count() > replica.voters().size()
+                || elsewhere.stream().anyMatch(other -> other.group() == replica.group()
+                        && misses.getOrDefault(other.leader(), 0) >= LEADER_MISSES);
+    }
+}
