@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,14 +41,15 @@ final class RecountTest {
     }
 
     /// Leaves the counters as a client does whose CAS has failed, or whose FAA was never made, and then ends its session.
-    private static void miscountAndDie(TestCluster cluster, long change) {
+    private static void miscountAndDie(TestCluster cluster, long change, int... counters) {
         Session session = cluster.session(Clusters.WRITER);
         RemoteHeap heap = session.openHeap("map");
         heap.writer(() -> { }).register();
-        RemoteAddress counter = new RemoteAddress(heap.root().node(), MapRoot.counterAddress(heap.root().offset(), 3));
         Duration term = Duration.ofSeconds(2);
-        try (Lease lease = heap.leaseChunk(counter, EnumSet.of(AccessRight.READ, AccessRight.ATOMIC), term, term)) {
-            long _ = lease.fetchAndAdd(counter.offset() - lease.address().offset(), change);
+        try (Lease lease = heap.leaseChunk(heap.root(), EnumSet.of(AccessRight.READ, AccessRight.ATOMIC), term, term)) {
+            for (int counter : counters) {
+                long _ = lease.fetchAndAdd(MapRoot.counterAddress(heap.root().offset(), counter) - lease.address().offset(), change);
+            }
         }
         session.close();
     }
@@ -75,12 +77,44 @@ final class RecountTest {
     void theSizeBecomesRightByItself(int nodes, long change, AccessPath path) {
         try (TestCluster cluster = Clusters.start(nodes, Link.TCP); var map = open(cluster.session(Clusters.WRITER), path)) {
             IntStream.range(0, ENTRIES).forEach(key -> map.set(key, key));
-            miscountAndDie(cluster, change);
+            miscountAndDie(cluster, change, 3);
             assertThat((long) map.size()).isIn(ENTRIES + change, (long) ENTRIES);
             Await.until(LONG, "the recount, beside updates", () -> {
                 map.set(0, 0);
                 return map.size() == ENTRIES;
             });
+        }
+    }
+
+    /// Each counter is one too great, so only that of the busy key may stay wrong while the key comes and goes.
+    @ParameterizedTest
+    @CsvSource({"1, CALLS", "3, ONE_SIDED"})
+    void aKeyThatComesAndGoesHoldsUpOnlyItsOwnCounter(int nodes, AccessPath path) throws Exception {
+        try (TestCluster cluster = Clusters.start(nodes, Link.TCP); var map = open(cluster.session(Clusters.WRITER), path);
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            IntStream.range(0, ENTRIES).forEach(key -> map.set(key, key));
+            AtomicBoolean isBusy = new AtomicBoolean(true);
+            AtomicInteger latest = new AtomicInteger(Integer.MAX_VALUE);
+            miscountAndDie(cluster, 1, IntStream.range(0, MapRoot.COUNTERS).toArray());
+            Future<?> churn = threads.submit(() -> {
+                for (int turn = 0; isBusy.get(); turn++) {
+                    if (turn % 2 == 0) {
+                        map.set(-1, turn);
+                    } else {
+                        map.remove(-1);
+                    }
+                    latest.set(map.size() - (turn + 1) % 2);
+                    assertThat(latest.get()).as("the size without the busy key").isGreaterThanOrEqualTo(ENTRIES);
+                }
+            });
+            try {
+                Await.until(LONG, "the recount of the other counters", () -> churn.isDone() || latest.get() <= ENTRIES + 1);
+            } finally {
+                isBusy.set(false);
+            }
+            churn.get();
+            map.remove(-1);
+            Await.until(LONG, "the recount of the last counter", () -> map.size() == ENTRIES);
         }
     }
 
@@ -99,7 +133,7 @@ final class RecountTest {
                     return key;
                 });
                 try {
-                    awaitSweepAfter(cluster, () -> miscountAndDie(cluster, 1));
+                    awaitSweepAfter(cluster, () -> miscountAndDie(cluster, 1, 3));
                     int swept = first.size();
                     Await.until(LONG, "further insertions", () -> first.size() > swept + 10 * ENTRIES);
                 } finally {

@@ -9,6 +9,10 @@ import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.memory.Census;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -18,15 +22,18 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes the stored size of a structure right again after a writer has ended in the middle of a change. Thread-safe.
 ///
-/// Only a structure in which no entry comes or goes can be counted exactly, so it tries again until it meets such a moment. A paused writer
-/// looks like a dead one. So it corrects a difference only if that has outlasted all changes in flight, and then checks the result in the
-/// same way.
+/// Only a [part][Census] in which no entry comes or goes can be counted exactly, so it tries again until it has met such a moment for each.
+/// A paused writer looks like a dead one. So it corrects a difference only if that has outlasted all changes in flight, and then checks the
+/// result in the same way.
 ///
 /// Meanwhile it is registered as a writer. If the handle closes or its process dies, the node thus asks another client for a sweep.
 final class Recounts {
     private static final System.Logger LOG = System.getLogger(Recounts.class.getName());
     private static final long PAUSE_MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /// The most rounds without an attempt to confirm a difference.
+    private static final int SKIPS_MAX = 12;
+    private static final int ATTEMPTS_PER_SKIP = 4;
 
     private final String name;
     private final AttachmentFactory origin;
@@ -40,7 +47,11 @@ final class Recounts {
     private boolean isClosed;
 
     // Only the one round that runs uses these.
-    private Census.@Nullable Tally suspected;
+    /// The parts that are not known to be right; `null` for all.
+    private @Nullable Set<Integer> doubtful;
+    private List<Census.Tally> suspected = List.of();
+    private int attempts;
+    private int skips;
     private boolean mustOutlastWriters;
 
     /// @param outlastWriters returns whether all changes have ended that were in flight before it
@@ -66,6 +77,10 @@ final class Recounts {
 
     private void run(long pausedNanos) {
         synchronized (this) {
+            if (isDemanded) {
+                doubtful = null;
+                attempts = 0;
+            }
             isDemanded = false;
         }
         boolean isOver = true;
@@ -93,6 +108,20 @@ final class Recounts {
 
     /// Returns whether the size is right.
     private boolean tryRecount() {
+        List<Census.Tally> earlier = suspected;
+        suspected = count(List.of());
+        // Each attempt costs the writers a sweep. So attempts grow rare, unless a part has stood still since the last round.
+        if (!suspected.isEmpty() && (!Collections.disjoint(suspected, earlier) || ++skips > attempts / ATTEMPTS_PER_SKIP)) {
+            skips = 0;
+            attempts = Math.min(attempts + 1, SKIPS_MAX * ATTEMPTS_PER_SKIP);
+            mustOutlastWriters = true;
+            suspected = count(suspected);
+        }
+        return doubtful != null && doubtful.isEmpty();
+    }
+
+    /// Counts the doubtful parts, corrects those that are still as in `before`, and returns the other differences.
+    private List<Census.Tally> count(List<Census.Tally> before) {
         if (mustOutlastWriters) {
             unregister();
             mustOutlastWriters = !outlastWriters.getAsBoolean();
@@ -100,17 +129,24 @@ final class Recounts {
         try (HeapMemory memory = origin.attachForSweep()) {
             register(memory);
             Census census = mustOutlastWriters ? null : censuses.apply(memory);
-            Census.Tally tally = census == null ? null : census.take();
-            if (census == null || tally == null) {
-                return false;
+            if (census == null) {
+                return List.of();
             }
-            boolean isConfirmed = tally.equals(suspected);
-            mustOutlastWriters = tally.excess() != 0;
-            suspected = mustOutlastWriters && !isConfirmed ? tally : null;
-            if (isConfirmed) {
-                census.correct(tally);
+            Set<Integer> parts = doubtful == null ? census.parts() : doubtful;
+            doubtful = parts;
+            List<Census.Tally> differences = new ArrayList<>();
+            for (Census.Tally tally : census.take(parts)) {
+                if (tally.excess() == 0) {
+                    parts.remove(tally.part());
+                } else if (before.contains(tally)) {
+                    mustOutlastWriters = true;
+                    attempts = 0;
+                    census.correct(tally);
+                } else {
+                    differences.add(tally);
+                }
             }
-            return !mustOutlastWriters;
+            return differences;
         }
     }
 

@@ -90,15 +90,15 @@ public final class SizeCounters {
         return words(access).stream().mapToLong(Long::longValue).sum();
     }
 
-    /// Changes the first of the [#words] if it is as expected, and returns whether it was.
-    public boolean swapFirst(Access access, long expected, long desired) {
+    /// Changes a counter at the root's node if it is as expected, and returns whether it was.
+    public boolean swap(Access access, int counter, long expected, long desired) {
         access.next();
-        int swap = access.compareAndSwap(root.counterAddress(0), expected, desired);
+        int swap = access.compareAndSwap(root.counterAddress(counter), expected, desired);
         access.execute();
         return access.previous(swap) == expected;
     }
 
-    /// Reads all counters: one round trip.
+    /// Reads all counters, node by node from the root's on: one round trip.
     public List<Long> words(Access access) {
         access.next();
         long[] roots = memory.roots();
