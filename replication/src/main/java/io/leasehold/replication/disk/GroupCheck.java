@@ -1,5 +1,6 @@
 package io.leasehold.replication.disk;
 
+import io.leasehold.rdma.internal.shared.HostSystem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.System.Logger.Level;
@@ -94,6 +95,11 @@ final class GroupCheck {
 
     /// Checks the vote, the members and the log of a group that runs. Ratis may change them meanwhile, which can look like damage once.
     void whileRunning(long snapshotIndex) throws IOException {
+        if (HostSystem.isWindows()) {
+            // Ratis could not replace the vote or the members while they are open here, so only the next start checks those.
+            requireComplete(new LogFiles(group, snapshotIndex + 1, mark, mark.members), snapshotIndex);
+            return;
+        }
         LogFiles _ = checkLog(snapshotIndex);
         checkVote();
     }
@@ -173,15 +179,19 @@ final class GroupCheck {
     private LogFiles checkLog(long snapshotIndex) throws IOException {
         MembersFile members = MembersFile.read(group);
         LogFiles log = new LogFiles(group, snapshotIndex + 1, mark, members.checksum());
-        if (!log.isComplete()) {
-            throw badSnapshot != null ? badSnapshot : snapshotIndex < mark.snapshotIndex ? missingSnapshot() : log.lack();
-        }
+        requireComplete(log, snapshotIndex);
         // Ratis stores earlier members again while it replays the log.
         boolean exists = members.index() >= 0;
         if (members.checksum() != mark.members && !(exists && (members.checksum() == mark.offeredMembers || log.hasMembers()))) {
             throw new Damage("the file of members " + MembersFile.in(group) + (exists ? " is stale or damaged" : " is missing"));
         }
         return log;
+    }
+
+    private void requireComplete(LogFiles log, long snapshotIndex) throws Damage {
+        if (!log.isComplete()) {
+            throw badSnapshot != null ? badSnapshot : snapshotIndex < mark.snapshotIndex ? missingSnapshot() : log.lack();
+        }
     }
 
     Damage missingSnapshot() {

@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.HostSystem;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
@@ -163,6 +164,17 @@ final class Snapshots implements StateMachineStorage {
     ///
     /// @throws IOException with what is wrong
     void verify() throws IOException {
+        if (HostSystem.isWindows()) {
+            // Windows would not let a replacement move or delete the open file, so that has to wait.
+            synchronized (this) {
+                verifyLatest();
+            }
+        } else {
+            verifyLatest();
+        }
+    }
+
+    private void verifyLatest() throws IOException {
         SingleFileSnapshotInfo checked = latest;
         try {
             if (checked != null) {
