@@ -162,6 +162,18 @@ final class LibraryObjectsTest implements RunSeed.Reported {
     }
 
     @Test
+    void anAtomicFlushKeepsThePagesThatItCopies() {
+        try (RemoteArena arena = arena(client, "copied").replicas(1).atomicFlush().open()) {
+            fill(arena, 3);
+            arena.flush();
+            arena.putLong(arena.root(), 0);
+        }
+        try (RemoteArena arena = arena(client, "copied").open()) {
+            assertFilled(arena, 3);
+        }
+    }
+
+    @Test
     @Tag("long")
     void aFlushOutlivesTheLeader_itsOpener_andARestartOfAll(@TempDir Path root) {
         try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {

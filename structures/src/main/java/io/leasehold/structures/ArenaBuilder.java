@@ -34,6 +34,7 @@ public final class ArenaBuilder {
     private final Consumer<RemoteArena> onOpen;
     private @Nullable String name;
     private boolean mustExist;
+    private boolean isFlushAtomic;
     private long residentBytes = 64 << 20;
     private HandleSettings settings = HandleSettings.of("ArenaBuilder.timeout");
     private @Nullable Consumer<? super Throwable> onFaultFailure;
@@ -89,6 +90,17 @@ public final class ArenaBuilder {
         return this;
     }
 
+    /// Makes each [RemoteArena#flush] of this handle a snapshot, so that after a crash the next opener finds exactly the bytes of the last.
+    /// It needs a name, and native code must not write during a flush.
+    ///
+    /// The first write-back to a region of 4 MiB after a flush copies that region, and the original stays until the next flush. So the
+    /// arena may take twice the memory. Without room for a copy, the access or flush throws [io.leasehold.lease.CapacityException] and
+    /// keeps the dirty pages, and a fault of native code ends the process.
+    public ArenaBuilder atomicFlush() {
+        isFlushAtomic = true;
+        return this;
+    }
+
     /// See [MapBuilder#mustExist].
     public ArenaBuilder mustExist() {
         mustExist = true;
@@ -104,6 +116,7 @@ public final class ArenaBuilder {
     public RemoteArena open() {
         Preconditions.checkArgument(name != null || settings.replicas() == 0, "an arena with replicas needs a name");
         Preconditions.checkArgument(name != null || !mustExist, "an arena that must exist needs a name");
+        Preconditions.checkArgument(name != null || !isFlushAtomic, "an arena with atomic flushes needs a name");
         if (name != null && mustExist && new Inventory(opener).describe(name).isEmpty()) {
             throw NoSuchNameException.of("there is no arena '" + name + "'", null);
         }
@@ -122,7 +135,7 @@ public final class ArenaBuilder {
                 frames.close();
                 store.close();
             };
-            PagedMemory memory = new PagedMemory(nodes, store, frames, residentPages);
+            PagedMemory memory = new PagedMemory(nodes, store, frames, residentPages, isFlushAtomic);
             RemoteArena arena = frames instanceof MappedFrames mapped && onFaultFailure != null
                     ? new RemoteArena(Strings.nullToEmpty(name), memory, mapped.base(), FaultHandler.start(mapped, memory, onFaultFailure))
                     : new RemoteArena(Strings.nullToEmpty(name), memory, 0, null);

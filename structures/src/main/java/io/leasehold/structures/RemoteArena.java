@@ -235,7 +235,7 @@ public final class RemoteArena implements RemoteStructure {
     /// atomic step. If this throws, any part of it may have been done, and the caller may repeat it.
     ///
     /// After a crash, the next opener finds the allocations and the root of the last flush. Pages that were changed later may have
-    /// their later contents, since eviction writes them in place.
+    /// their later contents, since eviction writes them in place, unless you have chosen [ArenaBuilder#atomicFlush].
     public void flush() {
         memory.flush();
     }

@@ -23,7 +23,7 @@ final class RemoteArenaProperties {
     }
 
     @Property(tries = 30, shrinking = ShrinkingMode.OFF)
-    void blocksKeepTheirContents(@ForAll long seed, @ForAll boolean isMapped) {
+    void blocksKeepTheirContents(@ForAll long seed, @ForAll boolean isMapped, @ForAll boolean isAtomic) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Block> blocks = new ArrayList<>();
         try (TestCluster nodes = Clusters.start(2, Link.LOCAL)) {
@@ -31,6 +31,9 @@ final class RemoteArenaProperties {
             ArenaBuilder builder = RemoteArena.builder(session).named("model").residentBytes(64 << 10);
             if (isMapped && System.getProperty("os.name").equals("Linux")) {
                 builder.nativePointers(_ -> { });
+            }
+            if (isAtomic) {
+                builder.atomicFlush();
             }
             for (int opening = 0; opening < 3; opening++) {
                 try (RemoteArena arena = builder.open()) {

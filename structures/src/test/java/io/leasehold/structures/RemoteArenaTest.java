@@ -135,6 +135,54 @@ final class RemoteArenaTest {
     }
 
     @Test
+    void withAtomicFlushes_theNextOpenerFindsTheBytesOfTheLast() {
+        for (int crash = 0; crash < 2; crash++) {
+            Session crashing = node.session(Clusters.WRITER);
+            RemoteArena arena = small(crashing).named("heap").timeout(WAIT).atomicFlush().open();
+            if (crash == 0) {
+                arena.setRoot(filled(arena, 5 * MIB));
+                arena.flush();
+                arena.putInt(arena.root(), 1);
+                arena.flush();
+                assertThat(arena.stats().remoteBytes()).as("no original outlasts a flush").isEqualTo(8 * MIB);
+            }
+            long root = arena.root();
+            assertFilled(arena, root, 5 * MIB);
+            arena.putInt(root + 4 * MIB, -1);
+            assertFilled(arena, root, MIB);
+            arena.free(root);
+            assertThat(arena.malloc(MIB)).as("the block that reuses the memory").isEqualTo(root);
+            arena.write(root, MemorySegment.ofArray(new byte[MIB]));
+            crashing.close();
+        }
+        try (RemoteArena arena = small(session).named("heap").timeout(WAIT).open()) {
+            assertFilled(arena, arena.root(), 5 * MIB);
+            assertThat(session.names()).as("header, checkpoint, reserve and two regions").hasSize(5);
+        }
+    }
+
+    @Test
+    void anAtomicFlushWithoutRoomIsRefused_andSucceedsOnceThereIsRoom() {
+        session.openOrCreate("room", 5 * MIB);
+        try (RemoteArena arena = small(session).named("heap").atomicFlush().open()) {
+            arena.setRoot(filled(arena, MIB));
+            arena.flush();
+            assertThatThrownBy(() -> {
+                while (true) {
+                    session.allocate(MIB);
+                }
+            }).isInstanceOf(CapacityException.class);
+            arena.putInt(arena.root() + 8, 7);
+            assertThatThrownBy(arena::flush).isInstanceOf(CapacityException.class);
+            session.freeNamed("room");
+        }
+        try (RemoteArena arena = small(session).named("heap").open()) {
+            assertFilled(arena, arena.root(), MIB);
+            assertThat(arena.getInt(arena.root() + 8)).isEqualTo(7);
+        }
+    }
+
+    @Test
     void aNamedArenaOutlivesItsSession_andATemporaryOneFails() {
         try (RemoteArena named = small(session).named("heap").open(); RemoteArena temporary = small(session).open()) {
             long kept = filled(named, MIB);

@@ -27,18 +27,25 @@ public final class PagedMemory implements AutoCloseable {
     private final Regions<?> regions;
     private final Allocator allocator;
     private final PageCache cache;
+    private final boolean isFlushAtomic;
     private long root;
     private long faults;
     private volatile boolean isClosed;
 
     /// Loads the arena. It takes charge of `store` and `frames` if it succeeds.
-    public PagedMemory(ArenaSessions nodes, Store<?> store, Frames frames, int residentPages) {
+    ///
+    /// @param isFlushAtomic whether the pages of the last flush stay as they are until the next
+    public PagedMemory(ArenaSessions nodes, Store<?> store, Frames frames, int residentPages, boolean isFlushAtomic) {
+        this.isFlushAtomic = isFlushAtomic;
         this.nodes = nodes;
         this.store = store;
         this.frames = frames;
         Checkpoint state = store.load();
         root = state.root();
-        regions = new Regions<>(nodes, store, state.parts());
+        regions = new Regions<>(nodes, store, state.parts(), stored);
+        if (isFlushAtomic) {
+            regions.seal();
+        }
         allocator = new Allocator(new Allocator.Backing() {
             @Override
             public void claim(int firstPage, int count) {
@@ -211,8 +218,13 @@ public final class PagedMemory implements AutoCloseable {
             cache.stopReadingAhead();
             allocator.releaseEmptySlabs();
             cache.flush();
-            store.commit(() -> new Checkpoint(root, regions.snapshot(allocator::usesRegion, stored), allocator.snapshot()));
+            if (isFlushAtomic) {
+                // A commit that fails may have taken effect too.
+                regions.seal();
+            }
+            store.commit(() -> new Checkpoint(root, regions.snapshot(allocator::usesRegion), allocator.snapshot()));
             // The previous checkpoint may have needed these regions.
+            regions.freeOriginals();
             regions.free(region -> !allocator.usesRegion(region));
             store.keepReserve();
         } finally {

@@ -11,6 +11,8 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
 /// Backs an address space with regions on the nodes in turn, and moves pages to and from them. Not thread-safe.
+///
+/// It never writes to a region that is [sealed][#seal], but goes on with a copy.
 final class Regions<M extends Store.Memory> {
     private static final System.Logger LOG = System.getLogger(Regions.class.getName());
 
@@ -22,8 +24,14 @@ final class Regions<M extends Store.Memory> {
     private final Store<M> store;
     private final Transfers<M> transfers;
     private final TreeMap<Integer, M> regions = new TreeMap<>();
+    private final BitSet stored;
+    private final BitSet sealed = new BitSet();
+    /// The sealed regions that copies have replaced.
+    private final List<M> originals = new ArrayList<>();
 
-    Regions(ArenaSessions nodes, Store<M> store, List<Checkpoint.Part> existing) {
+    /// @param stored the pages whose contents the nodes have, which the caller keeps up to date
+    Regions(ArenaSessions nodes, Store<M> store, List<Checkpoint.Part> existing, BitSet stored) {
+        this.stored = stored;
         this.nodes = nodes;
         this.store = store;
         transfers = store.transfers();
@@ -31,7 +39,7 @@ final class Regions<M extends Store.Memory> {
     }
 
     long bytes() {
-        return (long) regions.size() * Pages.REGION_BYTES;
+        return ((long) regions.size() + originals.size()) * Pages.REGION_BYTES;
     }
 
     /// Allocates the regions that the pages lack, all or none.
@@ -69,7 +77,17 @@ final class Regions<M extends Store.Memory> {
         });
     }
 
+    /// Keeps the present regions as they are, for a checkpoint that may lead to them.
+    void seal() {
+        regions.keySet().forEach(sealed::set);
+    }
+
     void write(List<Extent> extents) {
+        for (Extent extent : extents) {
+            if (sealed.get(Pages.region(extent.firstPage))) {
+                replaceByCopy(Pages.region(extent.firstPage));
+            }
+        }
         nodes.retry(() -> {
             transfers.write(Lists.transform(extents,
                     extent -> new Transfers.Write<>(memoryOf(extent.firstPage), extent.firstPage % Pages.PER_REGION, extent.data)));
@@ -77,11 +95,37 @@ final class Regions<M extends Store.Memory> {
         });
     }
 
+    private void replaceByCopy(int index) {
+        int start = index * Pages.PER_REGION;
+        BitSet pages = stored.get(start, start + Pages.PER_REGION);
+        M copy = nodes.retry(store::create);
+        try {
+            int page = pages.nextSetBit(0);
+            while (page >= 0) {
+                int count = Math.min(pages.nextClearBit(page) - page, Pages.PER_TRANSFER);
+                try (Transfers.Reading reading = read(start + page, count)) {
+                    List<Transfers.Write<M>> writes = List.of(new Transfers.Write<>(copy, page, reading.data()));
+                    nodes.retry(() -> {
+                        transfers.write(writes);
+                        return writes;
+                    });
+                }
+                page = pages.nextSetBit(page + count);
+            }
+        } catch (RuntimeException e) {
+            giveBack(copy);
+            throw e;
+        }
+        originals.add(memoryOf(start));
+        regions.put(index, copy);
+        sealed.clear(index);
+    }
+
     private M memoryOf(int page) {
         return Objects.requireNonNull(regions.get(Pages.region(page)), "the region of a page in use");
     }
 
-    List<Checkpoint.Part> snapshot(IntPredicate isUsed, BitSet stored) {
+    List<Checkpoint.Part> snapshot(IntPredicate isUsed) {
         return regions.entrySet().stream().filter(entry -> isUsed.test(entry.getKey())).map(entry -> {
             int first = entry.getKey() * Pages.PER_REGION;
             Store.Memory memory = entry.getValue();
@@ -92,18 +136,29 @@ final class Regions<M extends Store.Memory> {
     /// Gives regions back. What a node does not free now goes with the session, or when the arena is next opened.
     void free(IntPredicate which) {
         for (int index : regions.keySet().stream().filter(which::test).toList()) {
-            M region = Objects.requireNonNull(regions.remove(index));
-            try {
-                transfers.relinquish(region);
-                region.free();
-            } catch (LeaseException e) {
-                LOG.log(System.Logger.Level.DEBUG, "cannot free a region at node " + region.node(), e);
-            }
+            sealed.clear(index);
+            giveBack(Objects.requireNonNull(regions.remove(index)));
+        }
+    }
+
+    /// Gives back the regions that copies have replaced, once no checkpoint leads to them.
+    void freeOriginals() {
+        originals.forEach(this::giveBack);
+        originals.clear();
+    }
+
+    private void giveBack(M region) {
+        try {
+            transfers.relinquish(region);
+            region.free();
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "cannot free a region at node " + region.node(), e);
         }
     }
 
     /// Ends all leases, so that the next opener need not wait for them.
     void relinquish() {
         regions.values().forEach(transfers::relinquish);
+        originals.forEach(transfers::relinquish);
     }
 }
