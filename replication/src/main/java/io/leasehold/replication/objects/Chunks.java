@@ -72,6 +72,11 @@ public final class Chunks extends InputStream {
         return length == 0 ? 0 : current().read(into, offset, length);
     }
 
+    /// Reads the rest of the current record, or the next one; nothing at the end.
+    byte[] readChunk() {
+        return current().readAllBytes();
+    }
+
     /// Goes past the last record, and returns how many bytes were unread.
     public long skipRest() {
         long skipped = 0;

@@ -12,7 +12,6 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
-import java.io.DataInput;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -25,6 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,6 +57,8 @@ public final class Instance<S, O, R> {
     private volatile long changeNanos;
     private volatile long sizeBytes;
     private volatile boolean isAbandoned;
+    /// Completes when the type is done with the last snapshot. No other is captured before, so code that hangs keeps only one thread.
+    private volatile CompletableFuture<?> lastSnapshot = CompletableFuture.completedFuture(true);
     private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, true, true);
 
     /// What a [TimedState] said after the last entry, for other threads.
@@ -87,21 +89,33 @@ public final class Instance<S, O, R> {
         return new Instance<>(type, type instanceof TimedState.Factory<?> factory ? (S) factory.create(spec) : type.create(), workers);
     }
 
-    /// Another instance of the same type, with the state of a snapshot. It passes on whatever the type throws.
-    public Instance<S, O, R> restore(DataInput in) throws IOException {
-        return new Instance<>(type, type.restore(in), workers);
+    /// Another instance of the same type, with the state of a snapshot. It waits only while the type goes on reading, and the type has no
+    /// access to `stored` afterwards.
+    public Instance<?, ?, ?> restore(Chunks stored) throws ExecutionException {
+        if (type instanceof LibraryType) {
+            return ObjectWorkers.runHere(() -> read(stored));
+        }
+        AtomicLong readBytes = new AtomicLong();
+        try (Turnstile file = new Turnstile()) {
+            return workers.superviseTransfer(() -> read(new Chunks(() -> {
+                byte[] chunk = file.pass(stored::readChunk);
+                readBytes.addAndGet(chunk.length);
+                return chunk;
+            })), file::progress, readBytes::get);
+        }
     }
 
-    /// As [#restore(DataInput)] for the applier, which waits only while the type goes on reading.
+    /// As [#restore(Chunks)], for the pieces of a dump.
     public Instance<?, ?, ?> restore(List<byte[]> pieces) throws ExecutionException {
         AtomicInteger next = new AtomicInteger();
-        return workers.supervise(() -> {
-            Chunks chunks = chunksOf(pieces, next);
-            Instance<S, O, R> restored = restore(new DataInputStream(chunks));
-            long unread = chunks.skipRest();
-            Preconditions.checkState(unread == 0, "its type has left %s bytes of the snapshot unread", unread);
-            return restored;
-        }, next::get);
+        return workers.supervise(() -> read(chunksOf(pieces, next)), next::get);
+    }
+
+    private Instance<S, O, R> read(Chunks chunks) throws IOException {
+        Instance<S, O, R> restored = new Instance<>(type, type.restore(new DataInputStream(chunks)), workers);
+        long unread = chunks.skipRest();
+        Preconditions.checkState(unread == 0, "its type has left %s bytes of the snapshot unread", unread);
+        return restored;
     }
 
     /// About what a state from these pieces would take, alike on all replicas.
@@ -312,6 +326,9 @@ public final class Instance<S, O, R> {
 
     /// Captures the state. A failure leaves it as it was.
     public ObjectType.Snapshot capture() throws ExecutionException {
+        if (!lastSnapshot.isDone()) {
+            throw new ExecutionException(new TimeoutException("its last snapshot has not returned yet"));
+        }
         CompletableFuture<ObjectType.Snapshot> taken = new CompletableFuture<>();
         try {
             return workers.supervise(() -> {
@@ -319,13 +336,20 @@ public final class Instance<S, O, R> {
                 try (var _ = Objects.requireNonNull(schedule.tryRead(null, QUERY_WAIT), "the state is being changed")) {
                     taken.complete(Objects.requireNonNull(type.snapshot(state), "the snapshot is null"));
                     return taken.join();
+                } finally {
+                    taken.cancel(false);
                 }
             }, () -> 0);
         } catch (ExecutionException e) {
             // Nobody will write a snapshot that comes too late.
-            CompletableFuture<Void> _ = taken.thenAccept(ObjectType.Snapshot::release);
+            lastSnapshot = taken.thenAccept(ObjectType.Snapshot::release);
             throw e;
         }
+    }
+
+    /// As [#capture], for a type whose code may never return.
+    public SupervisedSnapshot captureSupervised() throws ExecutionException {
+        return new SupervisedSnapshot(capture(), workers, sizeBytes, released -> lastSnapshot = released);
     }
 
     /// Starts no further operation or query.

@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Provides the threads on which the code of types runs. An applier only waits for them, so it can give up on code that never returns.
@@ -34,6 +35,8 @@ final class ObjectWorkers {
     private static final Duration POLL = Duration.ofMillis(100);
     /// For so many times the limit, a wait for a query or a snapshot is no stall.
     private static final int BLOCKED_FACTOR = 5;
+    /// A type may sort or index all of a state between two reads or writes, so each so many bytes add the limit once more.
+    private static final long TRANSFER_BYTES_PER_STALL = 10 << 20;
     private static final int IDLE_SECONDS = 10;
 
     private final int threads;
@@ -84,6 +87,18 @@ final class ObjectWorkers {
 
     /// @param isBlocked whether the task still waits for code that changes nothing, which may take longer
     <T> T supervise(Callable<T> task, LongSupplier progress, BooleanSupplier isBlocked) throws ExecutionException {
+        return await(task, progress, isBlocked, () -> stallMax);
+    }
+
+    /// As [#supervise], with a longer limit for a task that reads or writes a state of about `bytes`.
+    <T> T superviseTransfer(Callable<T> task, LongSupplier progress, LongSupplier bytes) throws ExecutionException {
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        return await(task, progress, () -> false,
+                () -> stallMax.multipliedBy(1 + BLOCKED_FACTOR + Math.min(heapBytes, bytes.getAsLong()) / TRANSFER_BYTES_PER_STALL));
+    }
+
+    private <T> T await(Callable<T> task, LongSupplier progress, BooleanSupplier isBlocked, Supplier<Duration> limit)
+            throws ExecutionException {
         Future<T> running;
         try {
             running = supervised.submit(task);
@@ -92,7 +107,7 @@ final class ObjectWorkers {
         }
         long seen = progress.getAsLong();
         long blockedPollsLeft = BLOCKED_FACTOR * stallMax.dividedBy(POLL);
-        for (long polls = 0; polls < stallMax.dividedBy(POLL) && !supervised.isShutdown(); polls++) {
+        for (long polls = 0; polls < limit.get().dividedBy(POLL) && !supervised.isShutdown(); polls++) {
             try {
                 return Uninterruptibles.getUninterruptibly(running, POLL);
             } catch (TimeoutException _) {
@@ -104,7 +119,7 @@ final class ObjectWorkers {
         if (supervised.isShutdown()) {
             throw closing();
         }
-        throw new ExecutionException(new TimeoutException("it has not returned within " + stallMax.toMillis() + " ms"));
+        throw new ExecutionException(new TimeoutException("it has not returned within " + limit.get().toMillis() + " ms"));
     }
 
     private static CancellationException closing() {

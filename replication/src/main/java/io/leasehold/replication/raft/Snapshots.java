@@ -242,7 +242,7 @@ final class Snapshots implements StateMachineStorage {
 
     boolean isDue(GroupStateMachine machine) {
         return !isWriting() && (isWanted || schedule.excessBytes(machine.sizeBytes()) >= 0
-                || (machine.contents() instanceof Structures structures && structures.hasManyNotes()));
+                || (machine.contents() instanceof Structures structures && structures.wantsSnapshot()));
     }
 
     /// Whether it cannot wait for the end of a long command, whose pieces it would have to write too.
@@ -279,7 +279,7 @@ final class Snapshots implements StateMachineStorage {
                     want();
                 }
             } catch (IOException | RuntimeException | Error e) {
-                LOG.log(Level.WARNING, "could not write {0}, so the log goes on growing: {1}", draft, e);
+                LOG.log(Level.WARNING, "could not write {0}, so the log grows until the next snapshot: {1}", draft, e);
             } finally {
                 FileUtils.deletePathQuietly(draft);
             }

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The form in which a snapshot holds a suspended object: its last state that some replica could write, and the steps since then.
+/// The form in which a snapshot holds an object that is suspended or cannot write its state: the last state that some replica could
+/// write, and the steps since then.
 ///
 /// ```
 /// -2:i64 0:i32                                                 version 1; the next would begin with -3

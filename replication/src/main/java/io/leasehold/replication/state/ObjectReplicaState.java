@@ -5,12 +5,12 @@ import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.replication.objects.Chunks;
 import io.leasehold.replication.objects.Instance;
 import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.replication.objects.SupervisedSnapshot;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.backup.ExportWriter;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -46,6 +46,8 @@ public final class ObjectReplicaState extends ReplicaState {
     private static final int CHANGE_BYTES = 128;
     /// A state of short items takes up to so many times the length of its snapshot.
     private static final long HEAP_BYTES_PER_BYTE = 8;
+    /// An object whose snapshots fail runs until its backlog is longer than this and than its state.
+    private static final long BACKLOG_BYTES = 64 << 20;
 
     private final Tables tables;
     private final ObjectHost host;
@@ -61,6 +63,10 @@ public final class ObjectReplicaState extends ReplicaState {
     /// The pieces of the snapshot that a restore has sent so far.
     private final List<byte[]> loaded = Collections.synchronizedList(new ArrayList<>());
     private long loadedBytes;
+    /// About what the commands since its last snapshot would take in a backlog.
+    private final AtomicLong unsavedBytes = new AtomicLong();
+    /// Whether a backlog has stood in for it since then. One failure alone never suspends it.
+    private volatile boolean hasBacklog;
     // What the commands of the entry at hand have brought and got so far.
     private long requestBytes;
     private long answerBytes;
@@ -86,6 +92,31 @@ public final class ObjectReplicaState extends ReplicaState {
     /// Why this replica does not run the object; `null` if it does.
     public @Nullable String suspension() {
         return suspension;
+    }
+
+    /// The failure of a user's type to capture or write a snapshot.
+    static final class SnapshotFailure extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+
+        private SnapshotFailure(String name, ExecutionException failure) {
+            super("there is no snapshot of '" + name + "': " + failure.getMessage(), failure.getCause());
+        }
+    }
+
+    /// Whether it runs, and may not go on without a snapshot.
+    boolean hasLongBacklog() {
+        return instance != null && hasBacklog && unsavedBytes.get() > Math.max(BACKLOG_BYTES, storedBytes);
+    }
+
+    /// Suspends the object if its backlog has reached the bound.
+    void noteFailure(SnapshotFailure failure) {
+        if (hasLongBacklog()) {
+            suspend("its snapshots fail, and its changes since the last take " + (unsavedBytes.get() >> 20) + " MiB", failure.getCause());
+        } else if (instance != null) {
+            hasBacklog = true;
+            LOG.log(Level.WARNING, "{0}. The node stores its changes instead, and suspends it once they outgrow both its state and {1} MiB",
+                    failure.getMessage(), BACKLOG_BYTES >> 20);
+        }
     }
 
     private void use(@Nullable Instance<?, ?, ?> next) {
@@ -115,6 +146,7 @@ public final class ObjectReplicaState extends ReplicaState {
         long firstBytes = storedBytes;
         answerBytes = 0;
         requestBytes = 0;
+        unsavedBytes.addAndGet(commands.stream().mapToLong(ObjectReplicaState::backlogBytesOf).sum());
         while (answers.size() < commands.size()) {
             Command first = commands.get(answers.size());
             if (now.defersAfter(answerBytes)) {
@@ -140,6 +172,14 @@ public final class ObjectReplicaState extends ReplicaState {
 
     @Nullable NodeAnswer answerTo(Command command) {
         return kept.answerTo(command);
+    }
+
+    private static long backlogBytesOf(Command command) {
+        return CHANGE_BYTES + switch (command.operation()) {
+            case Operation.Invoke invoke -> invoke.operation().length;
+            case Operation.Load load -> load.bytes().length;
+            default -> 0;
+        };
     }
 
     private static boolean isLoad(Command command) {
@@ -343,8 +383,12 @@ public final class ObjectReplicaState extends ReplicaState {
     @Override
     Image capture() {
         Image mark = Image.of(loaded.isEmpty() ? List.of() : List.of(new byte[0]));
+        long savedBytes = unsavedBytes.get();
         return Image.concat(List.of(mark, Image.of(List.copyOf(loaded)), mark, kept.capture(),
-                charged(captureState(UnaryOperator.identity()))));
+                charged(captureState(UnaryOperator.identity())), _ -> {
+                    unsavedBytes.addAndGet(-savedBytes);
+                    hasBacklog = false;
+                }));
     }
 
     /// A snapshot's last piece is empty, which tells an empty snapshot from an object that was never used.
@@ -363,11 +407,32 @@ public final class ObjectReplicaState extends ReplicaState {
         if (running == null) {
             return failing("it is suspended, because " + suspension);
         }
+        boolean isOfLibrary = host.isOfLibrary(spec());
         try {
-            return imageOf(running.capture(), toRecord);
+            return isOfLibrary ? imageOf(running.capture(), toRecord) : imageOf(running.captureSupervised(), toRecord);
         } catch (ExecutionException e) {
-            return failing(String.valueOf(e.getMessage()));
+            return isOfLibrary ? failing(String.valueOf(e.getMessage())) : _ -> {
+                throw new SnapshotFailure(spec().name(), e);
+            };
         }
+    }
+
+    private Image imageOf(SupervisedSnapshot snapshot, UnaryOperator<byte[]> toRecord) {
+        return new Image() {
+            @Override
+            public void writeTo(Consumer<byte[]> records) {
+                try {
+                    snapshot.writeTo(chunk -> records.accept(toRecord.apply(chunk)));
+                } catch (ExecutionException e) {
+                    throw new SnapshotFailure(spec().name(), e);
+                }
+            }
+
+            @Override
+            public void release() {
+                snapshot.release();
+            }
+        };
     }
 
     private Image failing(String reason) {
@@ -422,14 +487,14 @@ public final class ObjectReplicaState extends ReplicaState {
         Instance<?, ?, ?> empty = instance;
         Throwable failure = null;
         try {
-            use(empty == null ? null : empty.restore(new DataInputStream(chunks)));
-        } catch (Exception | Error e) {
-            failure = e;
+            use(empty == null ? null : empty.restore(chunks));
+        } catch (ExecutionException e) {
+            failure = e.getCause();
         }
         // This throws if the file is damaged or the heap too small, which is no fault of the type.
-        long unread = chunks.skipRest();
-        if (empty != null && (failure != null || unread > 0)) {
-            suspend(failure != null ? "restoring it failed" : "its type has left " + unread + " bytes of its snapshot unread", failure);
+        long _ = chunks.skipRest();
+        if (failure != null) {
+            suspend("restoring it failed", failure);
         }
     }
 
@@ -455,6 +520,7 @@ public final class ObjectReplicaState extends ReplicaState {
 
     /// Loads the state of an [ObjectBacklog], and takes its steps. They may suspend the object again.
     void loadBacklog(Supplier<byte[]> records) {
+        hasBacklog = true;
         byte[] record = records.get();
         if (ObjectBacklog.isState(record)) {
             load(ObjectBacklog.unwrapState(record), () -> ObjectBacklog.unwrapState(records.get()));

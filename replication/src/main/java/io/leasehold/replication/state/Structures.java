@@ -12,13 +12,16 @@ import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +44,11 @@ public final class Structures extends GroupContents {
     private final Set<ReplicaState> touched = new LinkedHashSet<>();
     /// For the entries since the latest snapshot, in order.
     private final Deque<BacklogNote> notes = new ArrayDeque<>();
-    private volatile boolean hasManyNotes;
+    /// The objects whose snapshots have failed in the last attempt, by their slots. The next holds their backlogs. The writer adds to it.
+    private final Map<Integer, ObjectReplicaState.SnapshotFailure> failures = new ConcurrentHashMap<>();
+    /// Those for which the last attempt has held backlogs.
+    private final Set<Integer> excused = new HashSet<>();
+    private volatile boolean wantsSnapshot;
     private int notesSinceCapture;
     /// The structure that [#touch] has found last in this entry.
     private @Nullable ReplicaState latest;
@@ -74,14 +81,17 @@ public final class Structures extends GroupContents {
         return objects().stream().anyMatch(object -> object.suspension() != null);
     }
 
-    /// Whether a snapshot should replace the log however short that is, so that the notes on it can go.
-    public boolean hasManyNotes() {
-        return hasManyNotes;
+    /// Whether a snapshot is due however short the log is: so that the notes on it can go, an object has failed the last attempt, or a long
+    /// backlog was loaded.
+    public boolean wantsSnapshot() {
+        return wantsSnapshot || !failures.isEmpty();
     }
 
     private void note(int slot, BacklogNote.Fact fact, ApplyContext now) {
         notes.addLast(new BacklogNote(slot, now.index, now.step, fact));
-        hasManyNotes = ++notesSinceCapture >= NOTES_MAX;
+        if (++notesSinceCapture >= NOTES_MAX) {
+            wantsSnapshot = true;
+        }
     }
 
     /// When an entry should next be appended, even an empty one, so that keys expire and claims lapse.
@@ -221,28 +231,66 @@ public final class Structures extends GroupContents {
 
     @Override
     Image capture() {
-        return imageOf(ReplicaState::capture);
+        return imageOf(Structures::isSuspended, ReplicaState::capture);
     }
 
     @Override
     Image capture(GroupPast past) {
         notes.removeIf(note -> note.index() <= past.snapshotIndex());
         notesSinceCapture = 0;
-        hasManyNotes = false;
-        return imageOf(held -> {
+        wantsSnapshot = false;
+        excuseFailures();
+        Predicate<ReplicaState> isBacklog = held -> isSuspended(held) || excused.contains(held.origin.slot());
+        Image all = imageOf(isBacklog, held -> {
             int slot = held.origin.slot();
-            return !isSuspended(held) ? held.capture()
+            return !isBacklog.test(held) ? notingFailure(slot, held.capture())
                     : BacklogWriter.imageOf(slot, notes.stream().filter(note -> note.slot() == slot).toList(), past, tables.payer());
         });
+        return Image.concat(List.of(all, _ -> failures.values().stream().findAny().ifPresent(failure -> {
+            throw failure;
+        })));
+    }
+
+    /// An object tries a snapshot of its own again once an attempt has met no further failure.
+    private void excuseFailures() {
+        if (failures.isEmpty()) {
+            excused.clear();
+        }
+        failures.forEach((slot, failure) -> {
+            if (bySlot.get(slot) instanceof ObjectReplicaState object) {
+                excused.add(slot);
+                object.noteFailure(failure);
+            }
+        });
+        failures.clear();
+    }
+
+    /// An attempt fails only at its end, so that it finds all objects that fail.
+    private Image notingFailure(int slot, Image image) {
+        return new Image() {
+            @Override
+            public void writeTo(Consumer<byte[]> records) {
+                try {
+                    image.writeTo(records);
+                } catch (ObjectReplicaState.SnapshotFailure e) {
+                    failures.put(slot, e);
+                }
+            }
+
+            @Override
+            public void release() {
+                image.release();
+            }
+        };
     }
 
     private static boolean isSuspended(ReplicaState held) {
         return held instanceof ObjectReplicaState object && object.suspension() != null;
     }
 
-    private Image imageOf(Function<ReplicaState, Image> capture) {
+    private Image imageOf(Predicate<ReplicaState> isBacklog, Function<ReplicaState, Image> capture) {
         Encoder header = new Encoder().list(dropped.asRanges(), (out, range) -> out.i32(range.lowerEndpoint()).i32(range.upperEndpoint()))
-                .list(bySlot.values(), (out, held) -> (isSuspended(held) ? ObjectBacklog.listed(held.spec()) : held.spec())
+                .list(bySlot.values(), (out, held) -> (isBacklog.test(held) ? ObjectBacklog.listed(held.spec()) : held.spec())
                         .encode(out.i32(held.origin.slot()).i32(held.origin.seed())));
         return Image.concat(Stream.concat(Stream.of(Image.of(List.of(header.toBytes()))), bySlot.values().stream().map(capture)).toList());
     }
@@ -269,6 +317,8 @@ public final class Structures extends GroupContents {
             }
         }
         findDue();
+        // Otherwise each restart would let the backlog of an object whose snapshots fail grow further.
+        wantsSnapshot = objects().stream().anyMatch(ObjectReplicaState::hasLongBacklog);
     }
 
     private void loadObject(Entry.Attach listed, Supplier<byte[]> records) {

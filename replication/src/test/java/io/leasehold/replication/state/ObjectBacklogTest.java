@@ -1,7 +1,11 @@
 package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.replication.Fickle;
+import io.leasehold.replication.Fickle.Fault;
 import io.leasehold.replication.Ledger;
 import io.leasehold.replication.Ledger.Step;
 import io.leasehold.replication.Ledger.Verb;
@@ -17,11 +21,15 @@ import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,8 +41,11 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// What the snapshots of a replica with suspended objects hold, without Raft.
 @Timeout(120)
@@ -59,6 +70,8 @@ final class ObjectBacklogTest implements RunSeed.Reported {
             new Tables(CLIENT.session(), Payers.unlimited(), SystemSources.PACING, new Random(RunSeed.value()), _ -> { });
     private final List<GroupStateMachine> machines = new ArrayList<>();
     private final List<Entry.Item> sent = new ArrayList<>();
+    private final Fickle fickle = new Fickle();
+    private Duration stallMax = Duration.ofMinutes(1);
     private long timeMicros = 1;
     private long lanes;
 
@@ -81,8 +94,11 @@ final class ObjectBacklogTest implements RunSeed.Reported {
         List<byte[]> takeSnapshot() {
             List<byte[]> records = new ArrayList<>();
             Image image = machine.capture(this);
-            image.writeTo(records::add);
-            image.release();
+            try {
+                image.writeTo(records::add);
+            } finally {
+                image.release();
+            }
             snapshot = records;
             snapshotIndex += log.size();
             log.clear();
@@ -92,6 +108,19 @@ final class ObjectBacklogTest implements RunSeed.Reported {
         void restart(List<ObjectType<?, ?, ?>> types) {
             machine = machine(types);
             replay(machine);
+        }
+
+        /// The attempt that fails makes another due.
+        void takeSnapshotAtSecondAttempt() {
+            assertThatIllegalStateException().isThrownBy(this::takeSnapshot).withMessageContaining("there is no snapshot of");
+            assertThat(((Structures) machine.contents()).wantsSnapshot()).isTrue();
+            takeSnapshot();
+            assertThat(((Structures) machine.contents()).wantsSnapshot()).isFalse();
+        }
+
+        long sumAt(int slot) {
+            ObjectReplicaState object = (ObjectReplicaState) ((Structures) machine.contents()).find(slot);
+            return ArrayCodec.decode(fickle.results(), ((NodeAnswer.Data) object.query(new byte[0]).join()).bytes());
         }
 
         List<String> suspended() {
@@ -116,13 +145,14 @@ final class ObjectBacklogTest implements RunSeed.Reported {
     }
 
     private GroupStateMachine machine(List<ObjectType<?, ?, ?>> types) {
-        ObjectHost host = new ObjectHost(types, 1, Duration.ofMinutes(1), () -> 0);
+        ObjectHost host = new ObjectHost(types, 1, stallMax, () -> 0);
         machines.add(new GroupStateMachine(new Structures(tables, host), tables.payer()));
         return machines.getLast();
     }
 
     @AfterEach
     void close() {
+        fickle.mend();
         machines.forEach(GroupStateMachine::destroy);
     }
 
@@ -259,9 +289,117 @@ final class ObjectBacklogTest implements RunSeed.Reported {
         Structures structures = (Structures) ailing.machine.contents();
         Entry entry = entry(ROOM, List.of(step(Step.of(Verb.MIX, 0))));
         IntStream.range(0, 1 << 16).forEach(_ -> ailing.apply(entry));
-        assertThat(structures.hasManyNotes()).isTrue();
+        assertThat(structures.wantsSnapshot()).isTrue();
         ailing.takeSnapshot();
-        assertThat(structures.hasManyNotes()).isFalse();
+        assertThat(structures.wantsSnapshot()).isFalse();
+    }
+
+    /// Each object has had one byte, and is in a snapshot.
+    private Stored withFickleObjects(int count) {
+        Stored stored = new Stored(List.of(fickle, new SortedMapType()));
+        stored.apply(entry(ROOM, List.of(new Entry.Term(1))));
+        for (int slot = 0; slot < count; slot++) {
+            Spec spec = new Spec(Spec.Kind.OBJECT, "fickle-" + slot, Spec.signature(fickle), 0, 0);
+            stored.apply(entry(ROOM, List.of(new Entry.Attach(slot, spec, 1), run(slot, new Operation.Invoke(new byte[1])))));
+        }
+        stored.apply(entry(ROOM, List.of(STRUCTURES.get(SORTED), put())));
+        stored.takeSnapshot();
+        return stored;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CAPTURE_THROWS", "WRITE_THROWS"})
+    void objectsWhoseSnapshotsThrowRunOn_andLoseNothing(Fault fault) {
+        Stored stored = withFickleObjects(2);
+        fickle.fail(fault);
+        for (int round = 0; round < 3; round++) {
+            stored.apply(entry(ROOM, List.of(run(0, new Operation.Invoke(new byte[10])), run(1, new Operation.Invoke(new byte[20])))));
+            stored.takeSnapshotAtSecondAttempt();
+        }
+        assertThat(stored.suspended()).isEmpty();
+        stored.restart(List.of(fickle, new SortedMapType()));
+        assertThat(List.of(stored.sumAt(0), stored.sumAt(1))).containsExactly(31L, 61L);
+
+        fickle.mend();
+        assertThat(stored.takeSnapshot()).noneMatch(ObjectBacklog::begins);
+    }
+
+    @Tag("system")
+    @ParameterizedTest
+    @EnumSource(names = {"CAPTURE_HANGS", "WRITE_HANGS", "RELEASE_HANGS"})
+    void aSnapshotThatHangsKeepsOneThread_andNoSnapshotOfItsGroup(Fault fault) {
+        stallMax = Duration.ofMillis(500);
+        Stored stored = withFickleObjects(1);
+        stored.apply(entry(ROOM, List.of(run(0, new Operation.Invoke(new byte[10])))));
+        fickle.fail(fault);
+        if (fault == Fault.RELEASE_HANGS) {
+            stored.takeSnapshot();
+        }
+
+        stored.takeSnapshotAtSecondAttempt();
+        stored.takeSnapshotAtSecondAttempt();
+
+        assertThat(fickle.hangs()).isOne();
+        fickle.mend();
+        Await.until(Duration.ofMinutes(1), "each snapshot is released", () -> fickle.openSnapshots() == 0);
+        stored.restart(List.of(fickle, new SortedMapType()));
+        assertThat(stored.sumAt(0)).isEqualTo(11);
+    }
+
+    @Test
+    void anObjectWhoseSnapshotsFailIsSuspendedOnceItsBacklogIsLong_alsoAfterARestart() {
+        Stored stored = withFickleObjects(1);
+        fickle.fail(Fault.WRITE_THROWS);
+        Operation large = new Operation.Invoke(new byte[4 << 20]);
+        IntStream.range(0, 16).forEach(_ -> stored.apply(entry(ROOM, List.of(run(0, large)))));
+        stored.takeSnapshotAtSecondAttempt();
+        assertThat(stored.suspended()).as("after one failure").isEmpty();
+        stored.takeSnapshotAtSecondAttempt();
+        assertThat(stored.suspended()).containsExactly("fickle-0");
+
+        stored.restart(List.of(fickle, new SortedMapType()));
+        assertThat(((Structures) stored.machine.contents()).wantsSnapshot()).isTrue();
+        stored.takeSnapshotAtSecondAttempt();
+        assertThat(stored.suspended()).containsExactly("fickle-0");
+
+        fickle.mend();
+        stored.restart(List.of(fickle, new SortedMapType()));
+        assertThat(stored.takeSnapshot()).noneMatch(ObjectBacklog::begins);
+        assertThat(stored.sumAt(0)).isEqualTo(1 + (64 << 20));
+    }
+
+    @Test
+    void aFailureOfTheDiskIsNotBlamedOnTheType() {
+        Stored stored = withFickleObjects(1);
+        Image image = stored.machine.capture(stored);
+        UncheckedIOException full = new UncheckedIOException(new IOException("the disk is full"));
+
+        assertThatThrownBy(() -> image.writeTo(record -> {
+            if (Arrays.equals(record, new Encoder().i64(1).toBytes())) {
+                throw full;
+            }
+        })).isSameAs(full);
+
+        image.release();
+        assertThat(stored.takeSnapshot()).noneMatch(ObjectBacklog::begins);
+    }
+
+    @Tag("system")
+    @Test
+    void aRestoreThatNeverReturnsSuspendsOnlyItsObject_whichLosesNothing() {
+        stallMax = Duration.ofMillis(500);
+        Stored stored = withFickleObjects(1);
+        stored.apply(entry(ROOM, List.of(run(0, new Operation.Invoke(new byte[10])))));
+        fickle.fail(Fault.RESTORE_HANGS);
+
+        stored.restart(List.of(fickle, new SortedMapType()));
+
+        assertThat(stored.suspended()).containsExactly("fickle-0");
+        assertThat(stored.machine.contents()).extracting(all -> ((Structures) all).find(SORTED).storedBytes()).isNotEqualTo(0L);
+        stored.takeSnapshot();
+        fickle.mend();
+        stored.restart(List.of(fickle, new SortedMapType()));
+        assertThat(stored.sumAt(0)).isEqualTo(11);
     }
 
     /// Such a member takes the first record for that of an object without kept answers.
