@@ -2,6 +2,7 @@ package io.leasehold.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Streams;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
@@ -158,6 +159,33 @@ final class DumpMembersTest {
         Site fresh = start("fresh", 1);
         fresh.shell.ok("restore", root.resolve("stopped"));
         assertFilled(fresh);
+    }
+
+    @Test
+    void anObjectWhoseSnapshotsFailLetsTheLogBeCut_andComesOutOfTheDirectoryWhole() {
+        Site site = start("site", 1);
+        var tape = site.client.object("tape", new Tape()).timeout(LONG).replicas(1).open();
+        var filler = site.client.map("filler", Codec.INT, Codec.BYTES).timeout(LONG).replicas(1).open();
+        tape.apply("wear and tear");
+        IntStream.range(0, 64).forEach(_ -> filler.set(0, new byte[512 << 10]));
+        File group = root.resolve("site/node-0/groups/" + new UUID(1, 1)).toFile();
+        Await.until(LONG, "the log is cut", () -> {
+            filler.set(0, new byte[64 << 10]);
+            return Streams.stream(com.google.common.io.Files.fileTraverser().breadthFirst(group)).mapToLong(File::length).sum() < 24 << 20;
+        });
+        filler.set(0, new byte[] {7});
+        site.stop();
+
+        assertThat(salvage(7, "torn", "site/node-0").out()).contains("\"missing\":[{\"name\":\"tape\"", "the tape is torn");
+
+        Site again = start("site", 1);
+        again.client.object("tape", new Tape()).timeout(LONG).open().apply(", mended");
+        again.stop();
+        salvage(0, "whole", "site/node-0");
+        Site fresh = start("fresh", 1);
+        fresh.shell.ok("restore", root.resolve("whole"));
+        assertThat(fresh.client.object("tape", new Tape()).open().apply("!")).isEqualTo("wear and tear, mended!".hashCode());
+        assertThat(fresh.client.map("filler", Codec.INT, Codec.BYTES).open().get(0)).containsExactly(7);
     }
 
     @Test

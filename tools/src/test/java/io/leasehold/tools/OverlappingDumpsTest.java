@@ -4,14 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
@@ -69,7 +72,7 @@ final class OverlappingDumpsTest {
     Path directory;
 
     /// Runs `meanwhile` once, when a command has come so far.
-    private static Progress after(String count, Runnable meanwhile) {
+    static Progress after(String count, Runnable meanwhile) {
         AtomicLong nanos = new AtomicLong();
         AtomicBoolean hasRun = new AtomicBoolean();
         return new Progress(line -> {
@@ -84,7 +87,7 @@ final class OverlappingDumpsTest {
         return file;
     }
 
-    private static Path dump(Leasehold at, Progress progress, Path file, String... names) throws IOException {
+    static Path dump(Leasehold at, Progress progress, Path file, String... names) throws IOException {
         return new Dumper(new ClientSource(new Contents.Job(at, InstantSource.system(), progress), List.of(names)), progress).write(file);
     }
 
@@ -144,6 +147,52 @@ final class OverlappingDumpsTest {
             new Shell(strict.address()).ok("dump", directory.resolve("copy"));
         }
         assertThat(directory.resolve("copy")).hasSameBinaryContentAs(file);
+    }
+
+    @Test
+    void aRestoreExitsWith5IfTheNodeOfItsLockIsFull_andADumpGoesOn() {
+        Path file = dumpedQueue();
+        try (MemoryNode full = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+                Leasehold user = Leasehold.connect(full.address().toString())) {
+            user.queue("q", Codec.INT).open().add(-1);
+            for (long bytes = 8 << 20; bytes >= 8;) {
+                try {
+                    var _ = user.session().allocate(bytes);
+                } catch (CapacityException _) {
+                    bytes /= 2;
+                }
+            }
+            Shell at = new Shell(full.address());
+
+            at.fails(5, "it has changed nothing, because it cannot take the lock", "restore", "--replace", file);
+
+            at.ok("dump", directory.resolve("copy"));
+            assertThat(List.copyOf(user.queue("q", Codec.INT).open())).containsExactly(-1);
+        }
+    }
+
+    @Test
+    void aRestoreExitsWith1IfTheNodeOfItsLockIsDown() {
+        Path file = directory.resolve("queue");
+        try (TestCluster cluster = TestCluster.inMemory(3).startAll()) {
+            Leasehold user = cluster.connect();
+            RemoteLock lock = user.lock("leasehold/restore");
+            lock.lock();
+            lock.unlock();
+            int home = user.session().open("lock/leasehold/restore").address().node();
+            String name = IntStream.range(0, 30).mapToObj(number -> "q" + number).filter(one -> {
+                user.queue(one, Codec.INT).open().add(1);
+                return user.session().openHeap(one).root().node() != home;
+            }).findFirst().orElseThrow();
+            Shell at = new Shell(cluster.list());
+            at.ok("dump", file, name);
+            user.queue(name, Codec.INT).open().add(2);
+            cluster.stop(home);
+
+            at.fails(1, "it has changed nothing, because it cannot take the lock", "restore", "--replace", file);
+
+            assertThat(List.copyOf(user.queue(name, Codec.INT).open())).containsExactly(1, 2);
+        }
     }
 
     @Test
