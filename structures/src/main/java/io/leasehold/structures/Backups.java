@@ -82,7 +82,7 @@ public final class Backups {
 
     private static boolean isOwn(NameEntry entry) {
         return !ReservedNames.isInternal(entry) && !ReservedNames.isOfCluster(entry.name())
-                && !ReservedNames.isLock(entry.name(), entry.bytes());
+                && !ReservedNames.isLock(entry.name(), entry.bytes()) && ReservedNames.clusterArenaOf(entry.name()).isEmpty();
     }
 
     /// Who holds a lock that [Leasehold#describe] has found.

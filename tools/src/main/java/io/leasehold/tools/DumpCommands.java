@@ -88,9 +88,10 @@ final class DumpCommands {
         Preconditions.checkArgument(!file.toString().equals("-"), "give a file; for a pipe, write /dev/stdin");
         return io.run(client -> {
             Progress progress = new Progress(io::note, System::nanoTime);
-            new Restorer(client, InstantSource.system(), progress, Optional.ofNullable(replicas), replaces).read(file);
+            Restorer restorer = new Restorer(client, InstantSource.system(), progress, Optional.ofNullable(replicas), replaces);
+            restorer.read(file);
             finish(io, progress, Map.of());
-            return ExitStatus.OK;
+            return restorer.hasBrokenArena() ? ExitStatus.INCOMPLETE : ExitStatus.OK;
         });
     }
 

@@ -22,7 +22,7 @@ enum ExitStatus {
     DENIED(4, "authentication failed, or the policy refuses"),
     FULL(5, "a node, a quota or a queue has no room"),
     UNKNOWN(6, "the command failed, but may have changed something"),
-    INCOMPLETE(7, "the dump was written, but lacks something");
+    INCOMPLETE(7, "the dump was written or restored, but lacks something");
 
     /// The library names its internal heap and a Java option, neither of which the user of a command knows.
     private static final Pattern NO_MEMORY =

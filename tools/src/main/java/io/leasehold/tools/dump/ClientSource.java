@@ -10,6 +10,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.backup.BackupClient;
@@ -17,6 +18,7 @@ import io.leasehold.structures.internal.backup.CommandLock;
 import io.leasehold.structures.internal.backup.Spool;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.tools.types.ArenaDump;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
@@ -90,7 +92,7 @@ public final class ClientSource implements Dumper.Source {
                     copy(job, replicated, spool, out);
                 }
             }
-            structures.stream().filter(one -> one.replicas() == 0).forEach(structure -> scan(job, structure, out));
+            scanAll(job, structures.stream().filter(one -> one.replicas() == 0).toList(), out);
         }
         clock.dispute().filter(_ -> hasDate.get())
                 .ifPresent(why -> out.accept(Item.Gap.of("", "perhaps the right times of what expires or is delayed", why)));
@@ -138,13 +140,9 @@ public final class ClientSource implements Dumper.Source {
         return List.of(info.name(), info.kind() == StructureInfo.Kind.MEMORY, info.kind() == StructureInfo.Kind.LOCK);
     }
 
-    /// A structure with its parts.
     private Stream<StructureInfo> named(String name, Consumer<Item> out) {
         try {
-            StructureInfo info = require(name);
-            Preconditions.checkArgument(info.parts().isEmpty() || !Backups.isOfCluster(info),
-                    "a dump cannot hold the %s, whose parts lie on the single nodes of a cluster", info);
-            return Stream.concat(Stream.of(info), info.parts().stream().map(this::require));
+            return Stream.of(require(name));
         } catch (NodeUnavailableException e) {
             out.accept(Item.Gap.of(name, "'" + name + "'", e.getMessage()));
             return Stream.of();
@@ -189,12 +187,32 @@ public final class ClientSource implements Dumper.Source {
         }
     }
 
-    /// A structure of which nothing was read stays out of the dump, or a restore would create it empty.
+    /// An arena brings the parts that it needs, though a single node lists them too.
+    private void scanAll(Contents.Job job, List<Item.Structure> structures, Consumer<Item> out) {
+        Set<String> arenas = new HashSet<>();
+        Predicate<Item.Structure> mayBePart = one -> one.contents().equals(Types.MEMORY) && RemoteArena.ownerOfPart(one.name()).isPresent();
+        Consumer<Item.Structure> copy = one -> {
+            if (ArenaDump.mayBeHeader(one)) {
+                scan(one, items -> new ArenaDump(job, one).writeTo(items, () -> arenas.add(one.name())), out);
+            } else {
+                scan(job, one, out);
+            }
+        };
+        structures.stream().filter(mayBePart.negate()).forEach(copy);
+        structures.stream().filter(mayBePart).filter(one -> !arenas.contains(RemoteArena.ownerOfPart(one.name()).orElseThrow()))
+                .forEach(copy);
+    }
+
     private void scan(Contents.Job job, Item.Structure structure, Consumer<Item> out) {
+        scan(structure, items -> structure.contents().dump(job, structure, items), out);
+    }
+
+    /// A structure of which nothing was read stays out of the dump, or a restore would create it empty.
+    private void scan(Item.Structure structure, Consumer<Consumer<Item>> contents, Consumer<Item> out) {
         AtomicBoolean hasBegun = new AtomicBoolean();
         try (turn) {
             awaitRestore(out);
-            structure.contents().dump(job, structure, item -> {
+            contents.accept(item -> {
                 // From here on, the handle notices a restore.
                 turn.close();
                 if (!hasBegun.getAndSet(true) && !(item instanceof Item.Gap)) {

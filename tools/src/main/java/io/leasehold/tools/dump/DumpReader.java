@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Utf8;
 import com.google.common.hash.Hashing;
 import com.google.common.hash.HashingInputStream;
+import io.leasehold.structures.internal.backup.StoredArena;
+import io.leasehold.tools.types.ArenaDump;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Types;
@@ -61,12 +63,15 @@ public final class DumpReader {
     }
 
     /// Checks a whole dump as [#read] does, and returns its structures, its gaps and its first entry that expires, whose bytes are not
-    /// valid. A damaged length costs it no memory.
+    /// valid. Memory that may be the header of an arena is followed by its bytes. A damaged length costs it no memory.
     public static List<Item> verify(InputStream source) throws IOException {
         List<Item> outline = new ArrayList<>();
         AtomicBoolean hasDate = new AtomicBoolean();
-        new DumpReader(source, false).readAll(item -> {
-            if (item instanceof Item.Structure || item instanceof Item.Gap || (item.isDated() && !hasDate.getAndSet(true))) {
+        DumpReader reader = new DumpReader(source, false);
+        reader.readAll(item -> {
+            boolean isHeader = item instanceof Item.Bytes(byte[] bytes) && bytes.length == StoredArena.HEADER_BYTES
+                    && ArenaDump.mayBeHeader(Objects.requireNonNull(reader.current));
+            if (isHeader || item instanceof Item.Structure || item instanceof Item.Gap || (item.isDated() && !hasDate.getAndSet(true))) {
                 outline.add(item);
             }
         });

@@ -14,6 +14,8 @@ import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import io.leasehold.structures.internal.backup.CommandLock;
+import io.leasehold.structures.internal.backup.StoredArena;
+import io.leasehold.tools.types.ArenaRestore;
 import io.leasehold.tools.types.Contents;
 import io.leasehold.tools.types.Item;
 import io.leasehold.tools.types.Progress;
@@ -28,6 +30,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,8 +53,13 @@ public final class Restorer {
     private final CommandLock turn;
     private final List<Item> batch = new ArrayList<>();
     private final Set<Item.Structure> ofArenas = new HashSet<>();
+    /// These two are by the names of the unreplicated arenas. One without its checkpoint is left out, so that it replaces nothing.
+    private final Map<String, ArenaRestore> arenas = new LinkedHashMap<>();
+    private final Set<String> leftOut = new HashSet<>();
+    private boolean hasBrokenArena;
     /// The names that were of volatile structures, and are of replicated ones now.
     private final Set<String> madeDurable = new HashSet<>();
+    private boolean isSkipping;
     private long batchBytes;
     private Item.@Nullable Structure current;
     private Contents.@Nullable Target target;
@@ -94,8 +102,9 @@ public final class Restorer {
             } catch (IOException e) {
                 throw new IOException(shown + " was not restored, and nothing has changed: " + e.getMessage(), e);
             }
-            List<Item.Structure> structures = FluentIterable.from(outline).filter(Item.Structure.class).toList();
-            findArenas(structures);
+            findArenas(outline);
+            List<Item.Structure> structures = FluentIterable.from(outline).filter(Item.Structure.class).filter(one -> !isLeftOut(one))
+                    .toList();
             // A look-up waits for a cluster that is still forming, which the list of members does not.
             structures.stream().findFirst().ifPresent(this::rivalOf);
             Preconditions.checkState(turn.take(), "another restore is still running, and nothing has changed");
@@ -108,6 +117,7 @@ public final class Restorer {
             try {
                 DumpReader.read(Channels.newInputStream(channel.position(0)), item -> take(item, clock));
                 finishTarget();
+                finishArenas();
                 requireTurn();
                 requireNoVolatileTwin();
             } catch (IOException | RuntimeException e) {
@@ -122,11 +132,53 @@ public final class Restorer {
 
     /// Finds the memory that belongs to arenas, which must stay unreplicated. An arena does not find replicated memory, and would open as a
     /// new and empty one.
-    private void findArenas(List<Item.Structure> structures) {
-        Map<String, Item.Structure> memories = structures.stream().filter(one -> isMemory(one) && one.replicas() == 0)
+    private void findArenas(List<Item> outline) {
+        Map<String, Item.Structure> memories = FluentIterable.from(outline).filter(Item.Structure.class).stream()
+                .filter(one -> isMemory(one) && one.replicas() == 0)
                 .collect(Collectors.toMap(Item.Structure::name, one -> one, (first, _) -> first));
         memories.forEach((name, part) -> RemoteArena.ownerOfPart(name).map(memories::get)
                 .ifPresent(header -> ofArenas.addAll(List.of(header, part))));
+        for (int i = 1; i < outline.size(); i++) {
+            if (outline.get(i - 1) instanceof Item.Structure header && outline.get(i) instanceof Item.Bytes(byte[] bytes)) {
+                StoredArena.checkpointIn(bytes).ifPresent(id -> {
+                    ofArenas.add(header);
+                    arenas.put(header.name(), new ArenaRestore(client, header, id));
+                });
+            }
+        }
+        arenas.forEach((name, arena) -> {
+            if (arena.lacksCheckpoint(memories.keySet())) {
+                leftOut.add(name);
+            }
+        });
+        hasBrokenArena = outline.stream().anyMatch(item -> item instanceof Item.Gap gap && arenas.containsKey(gap.name()));
+    }
+
+    /// The name of the arena of which a structure is a part.
+    private Optional<String> arenaOf(Item.Structure part) {
+        return RemoteArena.ownerOfPart(part.name())
+                .filter(name -> ofArenas.contains(part) && arenas.containsKey(name) && arenas.get(name).hasPart(part.name()));
+    }
+
+    private boolean isLeftOut(Item.Structure structure) {
+        return ofArenas.contains(structure) && leftOut.contains(arenaOf(structure).orElse(structure.name()));
+    }
+
+    private void finishArenas() {
+        arenas.forEach((name, arena) -> {
+            requireTurn();
+            Optional<String> flaw = leftOut.contains(name) ? Optional.of("it was not restored, since its checkpoint is missing")
+                    : arena.finish().map(why -> "it will not open, since " + why);
+            flaw.ifPresent(why -> {
+                hasBrokenArena = true;
+                progress.count(Item.Gap.of(name, "part of the arena '" + name + "'", why));
+            });
+        });
+    }
+
+    /// Whether the dump has only part of an unreplicated arena. Unlike part of a map, that is of no use.
+    public boolean hasBrokenArena() {
+        return hasBrokenArena;
     }
 
     private int replicasOf(Item.Structure structure) {
@@ -182,6 +234,12 @@ public final class Restorer {
     }
 
     private void take(Item item, InstantSource clock) {
+        if (item instanceof Item.Structure structure) {
+            isSkipping = isLeftOut(structure);
+        }
+        if (isSkipping && !(item instanceof Item.Gap)) {
+            return;
+        }
         if (DumpedTokens.in(item).isEmpty()) {
             progress.count(item);
         }
@@ -215,7 +273,8 @@ public final class Restorer {
             }
             destroy(rival);
         });
-        target = structure.contents().restore(new Contents.Job(client, clock, progress), structure, replicasOf(structure));
+        target = arenaOf(structure).map(arenas::get).map(arena -> arena.begin(structure))
+                .orElseGet(() -> structure.contents().restore(new Contents.Job(client, clock, progress), structure, replicasOf(structure)));
         requireTurn();
     }
 

@@ -2,7 +2,6 @@ package io.leasehold.tools.types;
 
 import io.leasehold.structures.Leasehold;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /// The bytes of named or replicated memory.
@@ -32,9 +31,7 @@ final class MemoryContents implements Contents {
 
     @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
-        MemoryPieces memory = new MemoryPieces(job.client(), structure, replicas, true);
-        AtomicLong offset = new AtomicLong();
-        return Target.ofBytes(pieces -> pieces.forEach(piece -> memory.writeUnlessZero(offset.getAndAdd(piece.length), piece)), () -> { });
+        return new MemoryPieces(job.client(), structure, replicas, true).target();
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.leasehold.tools.types;
 
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes named memory a piece at a time, whether it is replicated or not.
@@ -29,7 +32,7 @@ final class MemoryPieces {
     private final @Nullable ReplicatedMemory replicated;
 
     MemoryPieces(Leasehold client, Item.Structure memory, int replicas, boolean creates) {
-        session = (memory.options().containsKey(OF_CLUSTER) ? Backups.widestSession(client) : client.session()).successor(TERM);
+        session = sessionFor(client, memory);
         if (replicas == 0) {
             plain = creates ? session.openOrCreate(memory.name(), memory.capacity()) : session.open(memory.name());
             replicated = null;
@@ -38,6 +41,49 @@ final class MemoryPieces {
             plain = null;
             replicated = (creates ? builder.replicas(replicas) : builder).open();
         }
+    }
+
+    MemoryPieces(Session session, NamedMemory memory) {
+        this.session = session;
+        plain = memory;
+        replicated = null;
+    }
+
+    /// The session among whose names the memory is.
+    static Session sessionFor(Leasehold client, Item.Structure memory) {
+        return (memory.options().containsKey(OF_CLUSTER) ? Backups.widestSession(client) : client.session()).successor(TERM);
+    }
+
+    Session session() {
+        return session;
+    }
+
+    int node() {
+        return Objects.requireNonNull(plain).address().node();
+    }
+
+    long lengthBytes() {
+        return Objects.requireNonNull(plain).lengthBytes();
+    }
+
+    /// Whether some client is known to hold a lease on the unreplicated memory.
+    boolean isLeased() {
+        NamedMemory memory = Objects.requireNonNull(plain);
+        LeaseRequest request = LeaseRequest.of(memory.address(), lengthBytes(), Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, TERM);
+        try (Lease _ = session.acquire(memory, request.withPatience(Duration.ZERO))) {
+            return false;
+        } catch (LeaseConflictException _) {
+            return true;
+        } catch (AccessDeniedException _) {
+            return false;
+        }
+    }
+
+    /// Fills the memory from its start.
+    Contents.Target target() {
+        AtomicLong offset = new AtomicLong();
+        return Contents.Target.ofBytes(pieces -> pieces.forEach(piece -> writeUnlessZero(offset.getAndAdd(piece.length), piece)),
+                () -> { });
     }
 
     private Lease lease(long offset, int length, AccessRight right) {

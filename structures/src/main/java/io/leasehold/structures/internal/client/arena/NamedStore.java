@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Keeps an arena in named memory: a [header][Ownership] under the arena's name, and *parts* with random ids under names of their nodes.
 /// Each region is a part, and so is the [Checkpoint], which lies at the header's node.
 public final class NamedStore implements Store<Store.Leasable> {
+    public static final int HEADER_BYTES = Ownership.HEADER_BYTES;
     private static final System.Logger LOG = System.getLogger(NamedStore.class.getName());
     private static final int RESERVE_BYTES_MIN = 32 << 10;
 
@@ -56,7 +58,20 @@ public final class NamedStore implements Store<Store.Leasable> {
 
     /// A cluster and each of its nodes have separate namespaces, so both may have an arena of one name.
     private static String prefixOf(String arena, Session session) {
-        return arena + (session.isOfCluster() ? "/cluster-part-" : "/part-");
+        return prefixOf(arena, session.isOfCluster());
+    }
+
+    private static String prefixOf(String arena, boolean isOfCluster) {
+        return arena + (isOfCluster ? "/cluster-part-" : "/part-");
+    }
+
+    public static String partName(String arena, boolean isOfCluster, long id) {
+        return prefixOf(arena, isOfCluster) + HexFormat.of().toHexDigits(id);
+    }
+
+    /// The checkpoint's id in a header; empty if the bytes are none.
+    public static OptionalLong checkpointIn(byte[] header) {
+        return Ownership.checkpointIn(header);
     }
 
     static boolean isPart(String memory, String arena, Session session) {

@@ -16,6 +16,7 @@ import io.leasehold.structures.internal.client.async.HoldTimer;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.ToLongFunction;
@@ -71,6 +72,13 @@ final class Ownership implements AutoCloseable {
         } catch (LeaseConflictException e) {
             throw LeaseConflictException.of("arena '" + header.name() + "' is open elsewhere; it has one opener at a time", e);
         }
+    }
+
+    /// The checkpoint's id in a header; empty if the bytes are none.
+    static OptionalLong checkpointIn(byte[] header) {
+        ByteBuffer found = ByteBuffer.wrap(header);
+        return header.length == HEADER_BYTES && found.getLong(0) == MAGIC ? OptionalLong.of(found.getLong(CHECKPOINT))
+                : OptionalLong.empty();
     }
 
     private Duration writeToken() {
