@@ -4,7 +4,6 @@ import com.google.common.base.Preconditions;
 import io.leasehold.integration.internal.ListedClasses;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.structures.Leasehold;
-import io.leasehold.structures.RemoteCache;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -65,14 +64,16 @@ final class ConfiguredCaches implements CacheManager {
         copy.setStatisticsEnabled(copy.isStatisticsEnabled() || settings.hasStatistics(name));
         Encoding<K> keys = Encoding.of(copy.getKeyType(), true, classes);
         Encoding<V> values = Encoding.of(copy.getValueType(), false, classes);
-        RemoteCache<byte[], byte[]> remote = Conventions.call(settings.configure(name, client.cache(name, keys.raw(), values.raw()))::open);
+        CacheLink link = new CacheLink(name, settings.configure(name, client.cache(name, keys.raw(), values.raw()))::open,
+                settings.timeout(name), clock);
         JCache<K, V> cache = null;
         try {
-            cache = new JCache<>(this, copy, keys, values, remote, new KeyLocks(client, name, settings.timeout(name)),
+            cache = new JCache<>(this, copy, keys, values, link, new KeyLocks(client, name, settings.timeout(name)),
                     new Attempts(name, settings.timeout(name), clock), () -> caches.remove(name));
-            cache.start();
+            // The waits of many caches for the same nodes must not add up.
+            cache.start(caches.values().stream().noneMatch(other -> other.link.awaitsNodes()));
         } catch (RuntimeException e) {
-            Conventions.close(cache, remote);
+            Conventions.close(cache, link);
             throw e;
         }
         caches.put(name, cache);

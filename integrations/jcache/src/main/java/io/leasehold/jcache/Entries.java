@@ -25,16 +25,16 @@ final class Entries implements AutoCloseable {
     /// writer refuses the change.
     private static final Duration CHANGE_WAIT = Duration.ofSeconds(3);
 
-    private final RemoteCache<byte[], byte[]> remote;
+    private final CacheLink link;
     private final ExpiryPolicy policy;
     private final Statistics statistics;
     private final Attempts attempts;
     /// Whether a write gives the same time to a new entry and to an old one, and so need not know which it meets.
     private final boolean isUniform;
 
-    Entries(RemoteCache<byte[], byte[]> remote, ExpiryPolicy policy, Statistics statistics, Attempts attempts) {
+    Entries(CacheLink link, ExpiryPolicy policy, Statistics statistics, Attempts attempts) {
         this.attempts = attempts;
-        this.remote = remote;
+        this.link = link;
         this.policy = policy;
         this.statistics = statistics;
         isUniform = (policy instanceof EternalExpiryPolicy || policy instanceof ModifiedExpiryPolicy
@@ -54,7 +54,7 @@ final class Entries implements AutoCloseable {
             long millis = answer.getTimeUnit().toMillis(answer.getDurationAmount());
             return millis == 0 ? EXPIRED : Duration.ofMillis(Math.min(millis, MapOptions.TIME_TO_LIVE_MAX.toMillis()));
         } catch (RuntimeException e) {
-            LOG.log(System.Logger.Level.WARNING, "the expiry policy of " + remote + " has thrown, so the entry expires", e);
+            LOG.log(System.Logger.Level.WARNING, "the expiry policy of " + link + " has thrown, so the entry expires", e);
             return EXPIRED;
         }
     }
@@ -66,9 +66,9 @@ final class Entries implements AutoCloseable {
     void noteAccess(byte[] key, byte[] value) {
         Duration life = ask(policy::getExpiryForAccess);
         if (EXPIRED.equals(life)) {
-            remote.asMap().remove(key, value);
+            link.remote().asMap().remove(key, value);
         } else if (life != null) {
-            remote.expire(key, life);
+            link.remote().expire(key, life);
         }
     }
 
@@ -77,7 +77,7 @@ final class Entries implements AutoCloseable {
     /// @param isPut false for a load, which the statistics leave out
     void set(byte[] key, byte[] value, boolean isPut) {
         if (isUniform) {
-            remote.put(key, value, forCreation());
+            link.remote().put(key, value, forCreation());
             statistics.puts.add(isPut ? 1 : 0);
             return;
         }
@@ -85,13 +85,13 @@ final class Entries implements AutoCloseable {
         boolean mayGuess = (policy instanceof CreatedExpiryPolicy || policy instanceof AccessedExpiryPolicy)
                 && !forCreation().equals(EXPIRED);
         if (!mayGuess || !trySet(key, null, value, isPut)) {
-            attempts.until(() -> trySet(key, remote.get(key), value, isPut));
+            attempts.until(() -> trySet(key, link.remote().get(key), value, isPut));
         }
     }
 
     void putAll(Map<byte[], byte[]> all) {
         if (isUniform) {
-            remote.asMap().putAll(all, forCreation());
+            link.remote().asMap().putAll(all, forCreation());
             statistics.puts.add(all.size());
         } else {
             all.forEach((key, value) -> set(key, value, true));
@@ -107,8 +107,9 @@ final class Entries implements AutoCloseable {
     boolean trySet(byte[] key, byte @Nullable [] expected, byte[] value, boolean isPut, boolean mayVanish) {
         Duration life = expected == null || isUniform ? forCreation() : ask(policy::getExpiryForUpdate);
         if (EXPIRED.equals(life)) {
-            return expected == null || remote.asMap().remove(key, expected);
+            return expected == null || link.remote().asMap().remove(key, expected);
         }
+        RemoteCache<byte[], byte[]> remote = link.remote();
         boolean isSet;
         if (expected == null) {
             // A removal since a processor began keeps its value out, as if that had been evicted at once.
@@ -122,21 +123,21 @@ final class Entries implements AutoCloseable {
 
     /// In the loader of `key`, returns whether the cache is there to take the value.
     boolean isLoadClaimed(byte[] key) {
-        return remote.expireLoadAfter(key, OWN);
+        return link.remote().expireLoadAfter(key, OWN);
     }
 
     /// In the loader of `key`, gives the value that it has found the time of a new entry.
     void noteLoaded(byte[] key) {
-        boolean _ = remote.expireLoadAfter(key, forCreation());
+        boolean _ = link.remote().expireLoadAfter(key, forCreation());
     }
 
     /// Returns the key's value, or `null` after it has run `ifAbsent` or waited for a caller of any process that has.
     @SuppressWarnings("NullAway") // It overlooks that a loader may return null when the values are arrays.
     byte @Nullable [] getOrRun(byte[] key, Runnable ifAbsent) {
-        byte[] stored = remote.get(key);
-        return stored != null ? stored : remote.get(key, _ -> {
+        byte[] stored = link.remote().get(key);
+        return stored != null ? stored : link.remote().get(key, _ -> {
             // Neither its result nor its failure says anything to other callers.
-            boolean _ = remote.expireLoadAfter(key, EXPIRED);
+            boolean _ = link.remote().expireLoadAfter(key, EXPIRED);
             ifAbsent.run();
             return null;
         });
@@ -145,25 +146,25 @@ final class Entries implements AutoCloseable {
     /// Ends the loads of these keys, and has the node evict their entries unless they are written soon. Call it before the cache's writer
     /// runs, because this process may die between the write to the backend and the write to the cache.
     void expectChange(Collection<byte[]> keys) {
-        remote.evictUnlessWritten(keys, CHANGE_WAIT);
+        link.remote().evictUnlessWritten(keys, CHANGE_WAIT);
     }
 
     /// Removes entries that may be outdated. The statistics leave that out.
     void drop(Collection<byte[]> keys) {
-        long _ = remote.asMap().removeAll(keys);
+        long _ = link.remote().asMap().removeAll(keys);
     }
 
     /// As [#drop], unless the key has another value by now.
     void drop(byte[] key, byte[] expected) {
-        boolean _ = remote.asMap().remove(key, expected);
+        boolean _ = link.remote().asMap().remove(key, expected);
     }
 
     boolean remove(byte[] key) {
-        return counted(remote.remove(key));
+        return counted(link.remote().remove(key));
     }
 
     boolean tryRemove(byte[] key, byte[] expected) {
-        return counted(remote.asMap().remove(key, expected));
+        return counted(link.remote().asMap().remove(key, expected));
     }
 
     private boolean counted(boolean isRemoved) {
@@ -172,11 +173,11 @@ final class Entries implements AutoCloseable {
     }
 
     void removeAll(Collection<byte[]> keys) {
-        statistics.removals.add(remote.asMap().removeAll(keys));
+        statistics.removals.add(link.remote().asMap().removeAll(keys));
     }
 
     @Override
     public void close() {
-        Conventions.close(policy, remote);
+        Conventions.close(policy, link);
     }
 }

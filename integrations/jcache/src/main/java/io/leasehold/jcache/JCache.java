@@ -41,11 +41,11 @@ final class JCache<K, V> implements Cache<K, V> {
     private static final int REMOVAL_KEYS = 1024;
 
     final Management<K, V> management;
+    final CacheLink link;
 
     private final CacheManager manager;
     private final Encoding<K> keys;
     private final Encoding<V> values;
-    private final RemoteCache<byte[], byte[]> remote;
     private final KeyLocks locks;
     private final Attempts attempts;
     private final Runnable onClose;
@@ -56,26 +56,28 @@ final class JCache<K, V> implements Cache<K, V> {
     private final Lookups<K, V> lookups;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
-    /// Creates a cache; [#start()] must follow.
+    /// Creates a cache; [#start] must follow.
     JCache(CacheManager manager, MutableConfiguration<K, V> configuration, Encoding<K> keys, Encoding<V> values,
-            RemoteCache<byte[], byte[]> remote, KeyLocks locks, Attempts attempts, Runnable onClose) {
+            CacheLink link, KeyLocks locks, Attempts attempts, Runnable onClose) {
         this.manager = manager;
         this.keys = keys;
         this.values = values;
-        this.remote = remote;
+        this.link = link;
         this.locks = locks;
         this.attempts = attempts;
         this.onClose = onClose;
-        statistics = new Statistics(attempts.clock(), () -> Conventions.call(remote::stats).evictions());
-        management = new Management<>(manager.getURI(), remote.name(), configuration, statistics);
-        entries = new Entries(remote, configuration.getExpiryPolicyFactory().create(), statistics, attempts);
+        statistics = new Statistics(attempts.clock(), () -> Conventions.call(() -> link.remote().stats()).evictions());
+        management = new Management<>(manager.getURI(), link.name, configuration, statistics);
+        entries = new Entries(link, configuration.getExpiryPolicyFactory().create(), statistics, attempts);
         backend = new Backend<>(configuration, changed -> entries.expectChange(keys.encodeAll(changed).values()));
-        listeners = new Listeners<>(this, remote, keys, values);
-        lookups = new Lookups<>(remote, values, entries, backend, listeners, locks, statistics);
+        listeners = new Listeners<>(this, link, keys, values);
+        lookups = new Lookups<>(link, values, entries, backend, listeners, locks, statistics);
     }
 
-    void start() {
+    /// @param triesNow whether to wait for a first attempt to open the cache
+    void start(boolean triesNow) {
         management.snapshot().getCacheEntryListenerConfigurations().forEach(listeners::add);
+        Conventions.run(() -> link.start(listeners::attach, triesNow));
         management.showConfiguration(management.isManagementEnabled());
         management.showStatistics(management.isStatisticsEnabled());
     }
@@ -86,7 +88,7 @@ final class JCache<K, V> implements Cache<K, V> {
     }
 
     private void checkOpen() {
-        Preconditions.checkState(!isClosed(), "the %s is closed", remote);
+        Preconditions.checkState(!isClosed(), "the %s is closed", link);
     }
 
     private byte[] begin(K key) {
@@ -101,15 +103,22 @@ final class JCache<K, V> implements Cache<K, V> {
 
     /// Runs what may change the entries of `changed`. Listeners may write too, so it waits for them without the locks.
     private <R extends @Nullable Object> R changing(Collection<byte[]> changed, Supplier<R> change) {
-        return Conventions.call(
-                () -> listeners.announcing(changed, () -> backend.isWriteThrough() ? locks.holding(changed, change) : change.get()));
+        link.settle(changed);
+        return listeners.announcing(changed, () -> backend.isWriteThrough() ? locks.holding(changed, change) : change.get());
+    }
+
+    /// Runs an unconditional change. Without a writer, the program has already changed its source, so a failure leaves stale entries.
+    ///
+    /// @param changed `null` for all
+    private <R extends @Nullable Object> R outdating(@Nullable Collection<byte[]> changed, Supplier<R> change) {
+        return Conventions.call(() -> backend.isWriteThrough() ? change.get() : link.outdating(changed, change));
     }
 
     private void write(Statistics.Meter meter, Collection<byte[]> changed, Runnable change) {
-        meter.timing(() -> changing(changed, () -> {
+        meter.timing(() -> outdating(changed, () -> changing(changed, () -> {
             change.run();
             return true;
-        }));
+        })));
     }
 
     @Override
@@ -130,7 +139,7 @@ final class JCache<K, V> implements Cache<K, V> {
                 Conventions.run(() -> lookups.loadAll(encoded, replaces));
             } catch (RuntimeException | Error e) {
                 if (completion == null) {
-                    LOG.log(System.Logger.Level.WARNING, "cannot load keys of the " + remote, e);
+                    LOG.log(System.Logger.Level.WARNING, "cannot load keys of the " + link, e);
                 } else {
                     completion.onException(e instanceof Exception failure ? failure : new CacheLoaderException(e));
                 }
@@ -144,7 +153,11 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public boolean containsKey(K key) {
-        return Conventions.call(() -> remote.asMap().containsKey(begin(key)));
+        byte[] encoded = begin(key);
+        return Conventions.call(() -> {
+            link.settle(List.of(encoded));
+            return link.remote().asMap().containsKey(encoded);
+        });
     }
 
     @Override
@@ -164,7 +177,10 @@ final class JCache<K, V> implements Cache<K, V> {
             return encoder.get();
         } catch (CacheException e) {
             if (!backend.isWriteThrough()) {
-                Conventions.run(() -> entries.drop(changed));
+                outdating(changed, () -> {
+                    entries.drop(changed);
+                    return true;
+                });
             }
             throw e;
         }
@@ -187,10 +203,10 @@ final class JCache<K, V> implements Cache<K, V> {
     }
 
     private boolean delete(K key, byte[] encoded) {
-        return statistics.removals.timing(() -> changing(List.of(encoded), () -> {
+        return statistics.removals.timing(() -> outdating(List.of(encoded), () -> changing(List.of(encoded), () -> {
             backend.delete(key);
             return entries.remove(encoded);
-        }));
+        })));
     }
 
     @Override
@@ -206,20 +222,27 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void removeAll() {
         checkOpen();
-        Conventions.run(remote::endLoads);
-        Conventions.run(() -> Iterators.partition(remote.asMap().keySet().iterator(), REMOVAL_KEYS).forEachRemaining(some -> {
-            if (backend.isWriteThrough()) {
-                deleteAll(Maps.uniqueIndex(some, keys::decode));
-            } else {
-                write(statistics.removals, some, () -> entries.removeAll(some));
-            }
-        }));
+        outdating(null, () -> {
+            link.remote().endLoads();
+            Iterators.partition(link.remote().asMap().keySet().iterator(), REMOVAL_KEYS).forEachRemaining(some -> {
+                if (backend.isWriteThrough()) {
+                    deleteAll(Maps.uniqueIndex(some, keys::decode));
+                } else {
+                    write(statistics.removals, some, () -> entries.removeAll(some));
+                }
+            });
+            return true;
+        });
     }
 
     @Override
     public void clear() {
         checkOpen();
-        Conventions.run(listeners::clearSilently);
+        Conventions.call(() -> link.outdating(null, () -> {
+            link.settleAll();
+            listeners.clearSilently();
+            return true;
+        }));
     }
 
     /// One atomic operation. An attempt fails only because the entry has changed.
@@ -240,16 +263,16 @@ final class JCache<K, V> implements Cache<K, V> {
         /// @param isProcessor whether the operation is the program's, which may be slow and takes an entry to have a value
         R run(boolean isProcessor) {
             boolean takesTurns = isProcessor && !backend.isWriteThrough();
-            return changing(List.of(encoded), () -> {
+            return Conventions.call(() -> changing(List.of(encoded), () -> {
                 attempts.until(() -> {
-                    byte[] stored = takesTurns ? entries.getOrRun(encoded, () -> attempt(null, true)) : remote.get(encoded);
+                    byte[] stored = takesTurns ? entries.getOrRun(encoded, () -> attempt(null, true)) : link.remote().get(encoded);
                     if (stored != null || !takesTurns) {
                         attempt(stored, isProcessor);
                     }
                     return outcome != null;
                 });
                 return Objects.requireNonNull(outcome).get();
-            });
+            }));
         }
 
         private void attempt(byte @Nullable [] stored, boolean needsValue) {
@@ -360,7 +383,10 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public Iterator<Cache.Entry<K, V>> iterator() {
         checkOpen();
-        Iterator<Map.Entry<byte[], byte[]>> stored = Conventions.call(remote.asMap().entrySet()::iterator);
+        Iterator<Map.Entry<byte[], byte[]>> stored = Conventions.call(() -> {
+            link.settleAll();
+            return link.remote().asMap().entrySet().iterator();
+        });
         return new Iterator<>() {
             private byte @Nullable [] last;
 
@@ -422,7 +448,7 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public String getName() {
-        return remote.name();
+        return link.name;
     }
 
     @Override
@@ -432,6 +458,7 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public <T> T unwrap(Class<T> type) {
-        return Conventions.unwrap(type, this, remote);
+        return Conventions.unwrap(type, this, type.isAssignableFrom(RemoteCache.class) && !type.isInstance(this)
+                ? Conventions.call(link::remote) : this);
     }
 }

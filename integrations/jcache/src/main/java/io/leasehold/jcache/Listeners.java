@@ -16,6 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.cache.Cache;
 import javax.cache.configuration.CacheEntryListenerConfiguration;
 import javax.cache.event.CacheEntryCreatedListener;
@@ -36,12 +37,14 @@ final class Listeners<K, V> implements AutoCloseable {
     private static final ScopedValue<Boolean> DELIVERING = ScopedValue.newInstance();
 
     private final Cache<K, V> source;
-    private final RemoteCache<byte[], byte[]> remote;
+    private final CacheLink link;
     private final Encoding<K> keys;
     private final Encoding<V> values;
     private final Map<CacheEntryListenerConfiguration<K, V>, Registration> registrations = new ConcurrentHashMap<>();
     private final Set<Write> writes = ConcurrentHashMap.newKeySet();
     private final AtomicInteger clears = new AtomicInteger();
+    /// It is `null` until the cache is open. The monitor guards it.
+    private @Nullable RemoteCache<byte[], byte[]> attached;
 
     /// A write in progress. It collects the exception that a synchronous listener throws for one of its keys, on any thread.
     private static final class Write {
@@ -53,16 +56,27 @@ final class Listeners<K, V> implements AutoCloseable {
         }
     }
 
-    Listeners(Cache<K, V> source, RemoteCache<byte[], byte[]> remote, Encoding<K> keys, Encoding<V> values) {
+    Listeners(Cache<K, V> source, CacheLink link, Encoding<K> keys, Encoding<V> values) {
         this.source = source;
-        this.remote = remote;
+        this.link = link;
         this.keys = keys;
         this.values = values;
     }
 
     synchronized void add(CacheEntryListenerConfiguration<K, V> configuration) {
         Preconditions.checkArgument(!registrations.containsKey(configuration), "the listener is already registered");
-        registrations.put(configuration, Conventions.call(() -> new Registration(configuration)));
+        Registration registration = new Registration(configuration);
+        RemoteCache<byte[], byte[]> remote = attached;
+        if (remote != null) {
+            Conventions.run(() -> registration.subscribe(remote));
+        }
+        registrations.put(configuration, registration);
+    }
+
+    /// Subscribes the listeners that were added before the cache was open.
+    synchronized void attach(RemoteCache<byte[], byte[]> remote) {
+        registrations.values().forEach(registration -> registration.subscribe(remote));
+        attached = remote;
     }
 
     void remove(CacheEntryListenerConfiguration<K, V> configuration) {
@@ -104,6 +118,7 @@ final class Listeners<K, V> implements AutoCloseable {
 
     /// Clears the cache. The node reports that as removals, which the standard keeps from listeners.
     void clearSilently() {
+        RemoteCache<byte[], byte[]> remote = link.remote();
         catchUp(_ -> true);
         clears.incrementAndGet();
         try {
@@ -116,7 +131,8 @@ final class Listeners<K, V> implements AutoCloseable {
 
     private void catchUp(Predicate<Registration> isMeant) {
         if (!DELIVERING.isBound()) {
-            registrations.values().stream().filter(isMeant).forEach(registration -> registration.subscription.catchUp());
+            registrations.values().stream().filter(isMeant).flatMap(registration -> Stream.ofNullable(registration.subscription))
+                    .forEach(Subscription::catchUp);
         }
     }
 
@@ -130,7 +146,8 @@ final class Listeners<K, V> implements AutoCloseable {
         private final CacheEntryEventFilter<? super K, ? super V> filter;
         private final boolean isSynchronous;
         private final boolean needsPrevious;
-        private final Subscription subscription;
+        private volatile @Nullable Subscription subscription;
+        private boolean isClosed;
 
         @SuppressWarnings("unchecked") // A listener only consumes keys and values.
         Registration(CacheEntryListenerConfiguration<K, V> configuration) {
@@ -139,8 +156,13 @@ final class Listeners<K, V> implements AutoCloseable {
                     : configuration.getCacheEntryEventFilterFactory().create();
             isSynchronous = configuration.isSynchronous();
             needsPrevious = configuration.isOldValueRequired();
-            subscription = remote.listen(this::receive,
-                    () -> LOG.log(System.Logger.Level.WARNING, "a listener of {0} has missed events", remote));
+        }
+
+        synchronized void subscribe(RemoteCache<byte[], byte[]> remote) {
+            if (subscription == null && !isClosed) {
+                subscription = remote.listen(this::receive,
+                        () -> LOG.log(System.Logger.Level.WARNING, "a listener of {0} has missed events", remote));
+            }
         }
 
         private void receive(MapEvent<byte[], byte[]> event) {
@@ -179,7 +201,8 @@ final class Listeners<K, V> implements AutoCloseable {
         }
 
         @Override
-        public void close() {
+        public synchronized void close() {
+            isClosed = true;
             Conventions.close(subscription, listener, filter);
         }
     }

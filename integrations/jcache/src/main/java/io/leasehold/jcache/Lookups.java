@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Lookups<K, V> {
     private static final System.Logger LOG = System.getLogger(Lookups.class.getName());
 
-    private final RemoteCache<byte[], byte[]> remote;
+    private final CacheLink link;
     private final Encoding<V> values;
     private final Entries entries;
     private final Backend<K, V> backend;
@@ -31,9 +31,9 @@ final class Lookups<K, V> {
     private final Statistics statistics;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    Lookups(RemoteCache<byte[], byte[]> remote, Encoding<V> values, Entries entries, Backend<K, V> backend, Listeners<K, V> listeners,
+    Lookups(CacheLink link, Encoding<V> values, Entries entries, Backend<K, V> backend, Listeners<K, V> listeners,
             KeyLocks locks, Statistics statistics) {
-        this.remote = remote;
+        this.link = link;
         this.values = values;
         this.entries = entries;
         this.backend = backend;
@@ -46,14 +46,19 @@ final class Lookups<K, V> {
         try {
             return stored == null ? null : values.decode(stored);
         } catch (CacheException e) {
-            LOG.log(hasWarned.getAndSet(true) ? Level.DEBUG : Level.WARNING, "an entry of the " + remote + " counts as missing", e);
+            LOG.log(hasWarned.getAndSet(true) ? Level.DEBUG : Level.WARNING, "an entry of the " + link + " counts as missing", e);
             return null;
         }
     }
 
     @Nullable V get(K key, byte[] encoded) {
         if (!backend.isReadThrough()) {
-            return found(encoded, statistics.gets.timing(() -> remote.get(encoded)));
+            link.settle(List.of(encoded));
+            return found(encoded, statistics.gets.timing(() -> link.remote().get(encoded)));
+        }
+        if (link.isBehind(List.of(encoded))) {
+            statistics.noteRead(false);
+            return backend.readThrough(key);
         }
         Load load = new Load(Map.of(key, encoded), _ -> Maps.filterValues(Collections.singletonMap(key, backend.readThrough(key)),
                 Objects::nonNull), true);
@@ -62,10 +67,14 @@ final class Lookups<K, V> {
 
     @SuppressWarnings("NullAway") // It overlooks that a loader may return null when the values are arrays.
     private byte @Nullable [] getOrLoad(byte[] key, Load load) {
-        return remote.get(key, _ -> load.fetch(List.of(key)).get(key));
+        return link.remote().get(key, _ -> load.fetch(List.of(key)).get(key));
     }
 
     Map<K, V> getAll(Map<K, byte[]> encoded) {
+        if (backend.isReadThrough() && link.isBehind(encoded.values())) {
+            encoded.keySet().forEach(_ -> statistics.noteRead(false));
+            return backend.loadAll(encoded.keySet());
+        }
         if (backend.isReadThrough()) {
             return statistics.gets.timing(new Load(encoded, backend::loadAll, true)::run);
         }
@@ -89,7 +98,8 @@ final class Lookups<K, V> {
     }
 
     private Map<K, byte[]> readAll(Map<K, byte[]> encoded) {
-        Function<byte[], byte @Nullable []> stored = remote.asMap().getAll(encoded.values())::get;
+        link.settle(encoded.values());
+        Function<byte[], byte @Nullable []> stored = link.remote().asMap().getAll(encoded.values())::get;
         Map<K, byte[]> found = new HashMap<>();
         encoded.forEach((key, bytes) -> found.computeIfAbsent(key, _ -> stored.apply(bytes)));
         return found;
@@ -135,7 +145,7 @@ final class Lookups<K, V> {
         }
 
         Map<K, V> run() {
-            return run(wanted -> remote.getAll(wanted, this::fetch));
+            return run(wanted -> link.remote().getAll(wanted, this::fetch));
         }
 
         Map<K, V> run(Function<Collection<byte[]>, Map<byte[], byte @Nullable []>> read) {
