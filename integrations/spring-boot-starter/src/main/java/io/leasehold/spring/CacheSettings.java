@@ -17,11 +17,13 @@ import org.springframework.util.unit.DataSize;
  * @param prefix Text before the name of each cache at the nodes, which keeps applications apart.
  * @param timeout How long an operation may take before the application goes on without the cache.
  * @param transactionAware Whether puts and evictions within a transaction wait for its commit.
+ * @param strict Whether a put or an eviction fails if the nodes do not confirm it.
  * @param caches Limits of single caches by their names, in place of the defaults.
  */
 @ConfigurationProperties(value = "leasehold.cache", ignoreUnknownFields = false)
 record CacheSettings(@DefaultValue("true") boolean enabled, @DefaultValue("") String prefix, @DefaultValue("1s") Duration timeout,
-        @DefaultValue("false") boolean transactionAware, @DefaultValue Limits defaults, @DefaultValue Map<String, Limits> caches) {
+        @DefaultValue("false") boolean transactionAware, @DefaultValue("false") boolean strict, @DefaultValue Limits defaults,
+        @DefaultValue Map<String, Limits> caches) {
     /**
      * The bound and the expiry of a cache.
      *

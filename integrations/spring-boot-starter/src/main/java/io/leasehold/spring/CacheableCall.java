@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -48,9 +49,10 @@ final class CacheableCall implements Cache {
         }
     }
 
-    /// Spring resolves the caches in each call, and only there says which annotation a `put` will stand for.
+    /// Spring resolves the caches before each call, and only there says which annotation a `put` will stand for.
     static Collection<? extends Cache> around(CacheOperationInvocationContext<?> call, Collection<? extends Cache> caches) {
         if (!(call.getOperation() instanceof CacheableOperation)) {
+            caches.stream().map(CacheableCall::behind).flatMap(Optional::stream).forEach(SpringCache::admitChange);
             return caches;
         }
         List<Cache> wrapped = new ArrayList<>(caches);
@@ -59,12 +61,15 @@ final class CacheableCall implements Cache {
     }
 
     private static Cache guarded(Cache outer) {
+        return outer instanceof CacheableCall ? outer : behind(outer).<Cache>map(own -> new CacheableCall(outer, own)).orElse(outer);
+    }
+
+    private static Optional<SpringCache> behind(Cache outer) {
         try {
-            return !(outer instanceof CacheableCall) && outer.getNativeCache() instanceof SpringCache own ? new CacheableCall(outer, own)
-                    : outer;
+            return outer.getNativeCache() instanceof SpringCache own ? Optional.of(own) : Optional.empty();
         } catch (RuntimeException _) {
             // Spring itself never asks, so an application's cache need not answer.
-            return outer;
+            return Optional.empty();
         }
     }
 

@@ -84,7 +84,7 @@ public final class LeaseholdAutoConfiguration {
                 "leasehold.cache.transaction-aware needs spring-tx");
         SpringCaches caches = new SpringCaches(stores, new CacheKeys(new SecureRandom()::nextLong),
                 valuesOf(stores, "leaseholdCacheSerializer", context),
-                settings.transactionAware() ? new TransactionCommits() : Commits.AT_ONCE, Background::start);
+                settings.transactionAware() ? new TransactionCommits() : Commits.AT_ONCE, settings.strict(), Background::start);
         Binder.get(context.getEnvironment()).bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .ifBound(names -> names.forEach(caches::getCache));
         return caches;

@@ -3,6 +3,8 @@ package io.leasehold.spring;
 import io.leasehold.integration.internal.CacheKeys.EntryKey;
 import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.spring.OpenMisses.Miss;
 import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.RemoteCache.Reservation;
@@ -13,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,13 +37,16 @@ final class SpringCache implements Cache {
     private final String name;
     private final CacheEntries codec;
     private final Commits commits;
+    private final boolean isStrict;
     private final OpenMisses openMisses = new OpenMisses();
 
-    SpringCache(String name, FailSafeCache store, CacheEntries codec, Commits commits, Executor background) {
+    /// @param isStrict whether a change throws if the nodes do not confirm it
+    SpringCache(String name, FailSafeCache store, CacheEntries codec, Commits commits, boolean isStrict, Executor background) {
         this.name = name;
         this.store = store;
         this.codec = codec;
         this.commits = commits;
+        this.isStrict = isStrict;
         this.background = background;
         retrievals = new Retrievals(background);
     }
@@ -194,22 +200,49 @@ final class SpringCache implements Cache {
     public void put(Object key, @Nullable Object value) {
         EntryKey stored = keyOf(key);
         if (!CacheableCall.tryFill(this, stored, value)) {
-            afterCommit(stored, stored == null ? store::clear : () -> putNow(stored, value));
+            afterCommit(stored, () -> stored == null ? evictNow(null) : putNow(stored, value));
+        }
+    }
+
+    /// Precedes a method that is annotated to change this cache. A strict cache keeps it from running during a known outage.
+    void admitChange() {
+        if (isStrict) {
+            store.trouble().ifPresent(reason -> {
+                throw NodeUnavailableException.of("cache '" + name + "' is unavailable, so the method that would change it has not run;"
+                        + " it may be retried: " + reason, null);
+            });
+        }
+    }
+
+    private void require(boolean isConfirmed) {
+        if (isStrict && !isConfirmed) {
+            throw OutcomeUnknownException.of("cache '" + name + "' has not confirmed a change, so other processes may read the old value"
+                    + " until this one removes it: " + store.trouble().orElse("the cache was unavailable"), null);
         }
     }
 
     /// A transaction of unknown outcome leaves neither the old value nor the new one.
-    private void afterCommit(@Nullable EntryKey key, Runnable change) {
-        commits.after(change, mayHaveCommitted -> {
+    ///
+    /// @param change returns whether the nodes have confirmed it
+    private void afterCommit(@Nullable EntryKey key, BooleanSupplier change) {
+        if (!commits.defers()) {
+            require(change.getAsBoolean());
+            return;
+        }
+        if (isStrict) {
+            // Only a failure before the commit can roll the transaction back.
+            require(evictNow(key));
+        }
+        commits.after(change::getAsBoolean, mayHaveCommitted -> {
             if (mayHaveCommitted) {
                 evictNow(key);
             }
         });
     }
 
-    private void putNow(EntryKey key, @Nullable Object value) {
+    private boolean putNow(EntryKey key, @Nullable Object value) {
         byte[] bytes = codec.encode(key, value);
-        store.change(Set.of(key.text()), entries -> {
+        return store.change(Set.of(key.text()), entries -> {
             try {
                 if (bytes != null) {
                     entries.put(key.text(), bytes);
@@ -244,12 +277,13 @@ final class SpringCache implements Cache {
     }
 
     /// @param key `null` if the key cannot be encoded. Any entry may then belong to an equal key, so the whole cache is cleared.
-    private void evictNow(@Nullable EntryKey key) {
-        if (key == null) {
-            store.clear();
-        } else {
-            store.change(Set.of(key.text()), entries -> entries.remove(key.text()));
+    /// @return whether the nodes have confirmed it
+    private boolean evictNow(@Nullable EntryKey key) {
+        if (key != null) {
+            return store.change(Set.of(key.text()), entries -> entries.remove(key.text()));
         }
+        store.clear();
+        return store.trouble().isEmpty();
     }
 
     @Override
@@ -259,21 +293,23 @@ final class SpringCache implements Cache {
             return invalidate();
         }
         AtomicBoolean wasPresent = new AtomicBoolean();
-        return store.change(Set.of(stored.text()), entries -> {
+        boolean isConfirmed = store.change(Set.of(stored.text()), entries -> {
             byte[] removed = entries.asMap().remove(stored.text());
             wasPresent.set(removed != null && !CacheEntries.isTicket(removed));
-        }) && wasPresent.get();
+        });
+        require(isConfirmed);
+        return isConfirmed && wasPresent.get();
     }
 
     @Override
     public void clear() {
-        afterCommit(null, store::clear);
+        afterCommit(null, () -> evictNow(null));
     }
 
     /// Unlike [#clear] it does not wait for a commit.
     @Override
     public boolean invalidate() {
-        store.clear();
+        require(evictNow(null));
         return false;
     }
 }

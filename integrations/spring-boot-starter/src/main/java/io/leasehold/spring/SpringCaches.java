@@ -20,15 +20,17 @@ final class SpringCaches implements CacheManager {
     private final CacheKeys keys;
     private final StoredValues values;
     private final Commits commits;
+    private final boolean isStrict;
     private final Executor background;
     private final Map<String, SpringCache> caches = new ConcurrentHashMap<>();
     private final List<Consumer<SpringCache>> watchers = new ArrayList<>();
 
-    SpringCaches(FailSafeCaches stores, CacheKeys keys, StoredValues values, Commits commits, Executor background) {
+    SpringCaches(FailSafeCaches stores, CacheKeys keys, StoredValues values, Commits commits, boolean isStrict, Executor background) {
         this.stores = stores;
         this.keys = keys;
         this.values = values;
         this.commits = commits;
+        this.isStrict = isStrict;
         this.background = background;
     }
 
@@ -42,7 +44,7 @@ final class SpringCaches implements CacheManager {
         SpringCache cache = caches.get(name);
         if (cache == null) {
             FailSafeCache store = stores.get(name, FORMAT, true);
-            cache = new SpringCache(name, store, new CacheEntries(keys, values, store.warnings), commits, background);
+            cache = new SpringCache(name, store, new CacheEntries(keys, values, store.warnings), commits, isStrict, background);
             caches.put(name, cache);
             for (Consumer<SpringCache> watcher : watchers) {
                 watcher.accept(cache);

@@ -8,11 +8,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class TransactionCommits implements Commits {
     @Override
     public void after(Runnable change, Consumer<Boolean> otherwise) {
-        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+        if (defers()) {
             TransactionSynchronizationManager.registerSynchronization(new Waiting(change, otherwise));
         } else {
             change.run();
         }
+    }
+
+    @Override
+    public boolean defers() {
+        return TransactionSynchronizationManager.isSynchronizationActive();
     }
 
     private static final class Waiting implements TransactionSynchronization {

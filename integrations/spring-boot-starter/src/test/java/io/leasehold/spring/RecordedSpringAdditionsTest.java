@@ -91,8 +91,8 @@ final class RecordedSpringAdditionsTest {
                 .withPropertyValues("leasehold.cache.timeout=30s").run(shop -> {
                     FailSafeCaches stores = shop.getBean(FailSafeCaches.class);
                     CacheKeys keys = new CacheKeys(() -> 7);
-                    action.accept(new SpringCaches(stores, keys, values(null), Commits.AT_ONCE, Runnable::run).getCache(BUILT_IN),
-                            new SpringCaches(stores, keys, values(SERIALIZER), Commits.AT_ONCE, Runnable::run).getCache(CUSTOM));
+                    action.accept(new SpringCaches(stores, keys, values(null), Commits.AT_ONCE, false, Runnable::run).getCache(BUILT_IN),
+                            new SpringCaches(stores, keys, values(SERIALIZER), Commits.AT_ONCE, false, Runnable::run).getCache(CUSTOM));
                 });
     }
 

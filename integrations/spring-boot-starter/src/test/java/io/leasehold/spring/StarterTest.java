@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.ImmutableListMultimap;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -9,6 +10,8 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.Tls;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteCache;
@@ -230,6 +233,33 @@ class StarterTest {
                 }
             }
         });
+    }
+
+    @Test
+    void aStrictProcessThatIsCutOffCommitsNoChange() {
+        TransactionTemplate transactions = new TransactionTemplate(new DataSourceTransactionManager(
+                new DriverManagerDataSource("jdbc:h2:mem:")));
+        int port = Ports.unused();
+        SHOP.withPropertyValues("leasehold.nodes=127.0.0.1:" + port, "leasehold.cache.timeout=300ms", "leasehold.cache.strict=true",
+                "leasehold.cache.transaction-aware=true").run(context -> {
+                    Shop.Library library = context.getBean(Shop.Library.class);
+                    SpringCache cache = context.getBean(SpringCaches.class).getCache("books");
+                    List<Runnable> annotated = List.of(() -> library.forget("key"), library::forgetAll, () -> library.replace("key", 1));
+                    methodsOf(library).forEach(method -> assertThat(method.apply("key", () -> "uncached")).isEqualTo("uncached"));
+                    annotated.forEach(change -> assertThatThrownBy(change::run).as("a refusal before the method")
+                            .isInstanceOf(NodeUnavailableException.class));
+                    for (Runnable change : List.<Runnable>of(() -> cache.evict("key"), () -> cache.put("key", 1), cache::clear,
+                            () -> cache.evictIfPresent("key"), cache::invalidate)) {
+                        assertThatThrownBy(change::run).isInstanceOf(OutcomeUnknownException.class);
+                        transactions.executeWithoutResult(_ -> assertThatThrownBy(change::run).as("a failure before the commit")
+                                .isInstanceOf(OutcomeUnknownException.class));
+                    }
+
+                    try (MemoryNode _ = MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)))) {
+                        Await.until(LONG, "it changes the cache", () -> catchThrowable(() -> transactions.executeWithoutResult(
+                                _ -> annotated.forEach(Runnable::run))) == null && library.plain("key", FRESH).equals(1));
+                    }
+                });
     }
 
     @Test
