@@ -12,7 +12,10 @@ import static io.leasehold.spring.Notice.PAST;
 
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.spring.SharedSession.Stored;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -23,11 +26,13 @@ import io.leasehold.structures.RemoteHashMap.Scanned;
 import io.leasehold.structures.Subscription;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -46,10 +51,16 @@ import org.springframework.session.events.SessionExpiredEvent;
 ///
 /// A notice that waits for another process's write lives for one timeout, and its expiry ends the wait. So the wait needs no process's
 /// clock, and outlasts the process that has begun it.
+///
+/// The map of the notices exists only if some process has wanted events. A process without listeners [learns of that][#startForOthers] by
+/// looking for the map, and never creates it.
 final class SessionEvents implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(SessionEvents.class.getName());
     private static final Duration ENDED_LIFE = Duration.ofMinutes(5);
     private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(16);
+    /// A request's notice is repeated for so long. That is less than [#ENDED_LIFE], so that a late notice revives no ended session.
+    private static final Duration RETRY_LIFE = Duration.ofMinutes(3);
     /// Bounds the load of scans that follow each other.
     private static final Duration REST_PER_SESSION = Duration.ofMillis(1);
     /// A process whose clock is ahead checks a session at most so often within the session's timeout.
@@ -65,8 +76,9 @@ final class SessionEvents implements AutoCloseable {
     private final SharedSessions.Parts parts;
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final AtomicBoolean mayLackNotices = new AtomicBoolean();
+    private final AtomicReference<@Nullable RemoteHashMap<String, Notice>> notices = new AtomicReference<>();
     private volatile @Nullable Thread keeper;
-    private volatile @Nullable RemoteHashMap<String, Notice> notices;
+    private volatile boolean isForOthers;
     private volatile boolean isClosed;
 
     SessionEvents(Leasehold client, SessionSettings settings, Supplier<RemoteHashMap<String, Stored>> sessions,
@@ -81,28 +93,39 @@ final class SessionEvents implements AutoCloseable {
     /// Returns at once.
     ///
     /// @param source that of the events
-    synchronized void start(Object source, ApplicationEventPublisher publisher) {
+    void start(Object source, ApplicationEventPublisher publisher) {
+        startKeeper(event -> hear(event, source, publisher));
+    }
+
+    /// Returns at once. The process writes notices whenever their map exists, and publishes no events itself.
+    void startForOthers() {
+        startKeeper(null);
+    }
+
+    private synchronized void startKeeper(@Nullable Consumer<MapEvent<String, Notice>> listener) {
         if (keeper == null) {
-            keeper = Thread.ofPlatform().daemon().name("leasehold-session-events")
-                    .start(() -> keep(event -> hear(event, source, publisher)));
+            isForOthers = listener == null;
+            keeper = Thread.ofPlatform().daemon().name("leasehold-session-events").start(() -> keep(listener));
         }
     }
 
     /// Keeps a subscription, and gives a notice to each session that has lost its own or never had one.
-    private void keep(Consumer<MapEvent<String, Notice>> listener) {
+    private void keep(@Nullable Consumer<MapEvent<String, Notice>> listener) {
         Subscription subscription = null;
         try {
             while (!isClosed) {
                 int scanned = 0;
                 try {
-                    if (subscription == null || !subscription.isActive()) {
-                        RemoteHashMap<String, Notice> map = Objects.requireNonNullElseGet(notices, builder::open);
-                        notices = map;
+                    if (listener == null) {
+                        lookForNotices();
+                    } else if (subscription == null || !subscription.isActive()) {
+                        RemoteHashMap<String, Notice> map = Objects.requireNonNullElseGet(notices.get(), builder::open);
+                        notices.set(map);
                         subscription = map.listen(listener, () -> mayLackNotices.set(true));
                         mayLackNotices.set(true);
                     }
                     firstAttempt.countDown();
-                    if (mayLackNotices.getAndSet(false)) {
+                    if (notices.get() != null && mayLackNotices.getAndSet(false)) {
                         for (Iterator<Scanned<String, Stored>> all = sessions.get().scan().iterator(); all.hasNext(); scanned++) {
                             Scanned<String, Stored> found = all.next();
                             write(found.key(), Notice.of(LIVE, AWAITED, found.value()), found.timeToLive(), _ -> true);
@@ -118,6 +141,21 @@ final class SessionEvents implements AutoCloseable {
             LOG.log(Level.DEBUG, "the events of sessions end", e);
         } finally {
             Optional.ofNullable(subscription).ifPresent(Subscription::close);
+        }
+    }
+
+    private void lookForNotices() throws InterruptedException {
+        try {
+            if (notices.get() == null) {
+                notices.set(builder.mustExist().open());
+                mayLackNotices.set(true);
+            }
+        } catch (AccessDeniedException e) {
+            LOG.log(Level.INFO, "this process cannot tell other applications of its sessions: " + e.getMessage());
+            firstAttempt.countDown();
+            Thread.sleep(ENDED_LIFE);
+        } catch (LeaseException | IllegalStateException | IllegalArgumentException e) {
+            LOG.log(Level.TRACE, "no other application is known to want the events of sessions", e);
         }
     }
 
@@ -211,13 +249,17 @@ final class SessionEvents implements AutoCloseable {
     }
 
     private void note(String id, String state, String beginning, Stored session, Duration life) {
-        if (keeper == null) {
+        if (keeper == null || (isForOthers && firstAttempt.getCount() == 0 && notices.get() == null)) {
             return;
         }
         Notice notice = Notice.of(state, beginning, session);
+        Instant deadline = parts.clock().instant().plus(RETRY_LIFE);
         boolean isTaken = writes.submit(id, notice.session().attributes().values().stream().mapToInt(bytes -> bytes.length).sum(), () -> {
-            if (Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout)) {
-                tryWrite(id, notice, life, notice::yieldsTo);
+            Duration pause = PAUSE;
+            while (!(Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout) && tryWrite(id, notice, life, notice::yieldsTo))
+                    && !isClosed && parts.clock().instant().isBefore(deadline)) {
+                Uninterruptibles.sleepUninterruptibly(pause);
+                pause = Comparators.min(pause.multipliedBy(2), RETRY_PAUSE_MAX);
             }
         });
         if (!isTaken) {
@@ -226,17 +268,25 @@ final class SessionEvents implements AutoCloseable {
     }
 
     /// Only logs a failure. The session itself has been stored, so its request must not fail.
-    private void tryWrite(String id, Notice next, Duration life, Predicate<Notice> yieldsTo) {
+    ///
+    /// @return false if a later attempt may write what this one has not
+    private boolean tryWrite(String id, Notice next, Duration life, Predicate<Notice> yieldsTo) {
+        boolean isOpen = notices.get() != null;
         try {
             write(id, next, life, yieldsTo);
+            return isOpen || isForOthers;
         } catch (LeaseException | IllegalStateException | IllegalArgumentException e) {
             noteFailure(e);
+            return !(e instanceof LeaseException) || e instanceof AccessDeniedException;
         }
     }
 
     private void write(String id, Notice next, Duration life, Predicate<Notice> yieldsTo) {
-        RemoteHashMap<String, Notice> map = notices;
-        if (map != null) {
+        RemoteHashMap<String, Notice> map = notices.get();
+        if (map == null) {
+            return;
+        }
+        try {
             Retries.despiteDoubts(() -> Retries.untilWon("the notice of a session", () -> {
                 Notice present = map.putIfAbsent(id, next, lifeOf(next, life));
                 if (present == null || yieldsTo.test(present)) {
@@ -246,6 +296,12 @@ final class SessionEvents implements AutoCloseable {
                 Duration sessionLife = next.isOlderThan(present) ? lifeLeft(present.session()) : life;
                 return map.replace(id, present, merged, lifeOf(merged, sessionLife)) ? merged : null;
             }));
+        } catch (NoSuchNameException | NodeRestartedException e) {
+            // A handle that creates no map stays with the lost one.
+            if (isForOthers && notices.compareAndSet(map, null)) {
+                map.close();
+            }
+            throw e;
         }
     }
 

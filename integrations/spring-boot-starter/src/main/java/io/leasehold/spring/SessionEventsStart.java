@@ -36,6 +36,8 @@ final class SessionEventsStart implements SmartLifecycle {
     public void start() {
         if (Objects.requireNonNullElseGet(settings.events(), () -> hasServletListeners || hasListener(context))) {
             sessions.events.start(sessions, context);
+        } else if (settings.events() == null) {
+            sessions.events.startForOthers();
         }
         isRunning = true;
     }

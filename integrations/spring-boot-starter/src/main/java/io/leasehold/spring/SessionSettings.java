@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param name Name of the map with the sessions. Two others have /principals and /events appended.
  * @param replicas Copies on the members of a durable cluster. With 0 a restart of the node ends all sessions.
  * @param timeout How long an operation may take, including a change of the leader.
- * @param events Whether to publish the beginning and the end of each session. By default it does so if the application has a listener.
+ * @param events Whether to publish the beginning and the end of each session. By default it does so if any application has a listener.
  */
 @ConfigurationProperties(value = "leasehold.session", ignoreUnknownFields = false)
 record SessionSettings(@DefaultValue("true") boolean enabled, @DefaultValue("sessions") String name, @DefaultValue("0") int replicas,

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.integration.internal.ObjectValues;
 import io.leasehold.integration.internal.Warnings;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -371,6 +376,34 @@ class HttpSessionsTest {
                 sessions.deleteById(logIn(sessions, "ann"));
                 return heard.contains("Deleted ann");
             });
+        }
+    }
+
+    @Test
+    void aNoticeThatHasTimedOutIsWrittenWhenItsNodeReturns() throws IOException {
+        NodeOptions options = NodeOptions.ofMemory(64 << 20);
+        // Each warning reads the clock.
+        AtomicLong warnings = new AtomicLong();
+        try (MemoryNode node = MemoryNode.start(options.withDevice(options.device().withLinks(Link.TCP)));
+                Relay relay = new Relay(node.address().port()); Leasehold near = Leasehold.connect(node.address().toString());
+                Leasehold far = Leasehold.connect(relay.address()); SharedSessions listening = repository(near, 0, InstantSource.system());
+                SharedSessions writing = new SharedSessions(far, new SessionSettings(true, "sessions", 0, Duration.ofSeconds(3), null),
+                        new SharedSessions.Parts(Shop.values(), new Warnings("a session", warnings::incrementAndGet),
+                                UuidSessionIdGenerator.getInstance(), Duration.ofMinutes(30), InstantSource.system()))) {
+            Queue<String> heard = listen(listening);
+            listen(writing);
+            awaitSubscriptions(listening, writing);
+            CompletableFuture<Void> due = new CompletableFuture<>();
+            writing.deleteById(logInOverdue(writing, "ann", due));
+            relay.cut();
+            long warned = warnings.get();
+            due.complete(null);
+            Await.until(LONG, "the first notice has failed", () -> warnings.get() > warned);
+
+            relay.restore();
+
+            Await.until(Duration.ofSeconds(30), "it has heard of both", () -> heard.containsAll(List.of("Created ann", "Deleted ann")));
+            assertThat(heard.stream().filter(event -> event.endsWith("ann"))).containsExactly("Created ann", "Deleted ann");
         }
     }
 

@@ -2,6 +2,8 @@ package io.leasehold.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
@@ -108,6 +110,24 @@ class SessionListenersTest {
     void aListenerOfTheParentContextGetsItsEvents() {
         try (AnnotationConfigApplicationContext parent = new AnnotationConfigApplicationContext(Typed.class)) {
             site.withParent(parent).run(SessionListenersTest::assertHears);
+        }
+    }
+
+    @Test
+    void aListenerHearsOfTheSessionsOfAnApplicationWithoutOne_alsoAfterTheNoticesAreLost() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20))) {
+            WebApplicationContextRunner shared = site.withPropertyValues("leasehold.embedded=false",
+                    "leasehold.nodes=127.0.0.1:" + node.address().port());
+            shared.run(deaf -> shared.withUserConfiguration(Typed.class).run(listening -> {
+                for (int round = 0; round < 2; round++) {
+                    List<String> ids = new ArrayList<>();
+                    Await.until(Duration.ofSeconds(30), "the listener hears of the other application", () -> {
+                        ids.add(beginSession(deaf));
+                        return ids.stream().anyMatch(HEARD::contains);
+                    });
+                    listening.getBean(Leasehold.class).destroyMap("sessions/events");
+                }
+            }));
         }
     }
 
