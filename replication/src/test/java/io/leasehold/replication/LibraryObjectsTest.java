@@ -89,6 +89,20 @@ final class LibraryObjectsTest implements RunSeed.Reported {
     }
 
     @Test
+    void aPriorityQueuePassesAnUndecodableElement_andTheFailureHasItsBytesAndPriority() {
+        RemotePriorityQueue<byte[]> raw = client.priorityQueue("undecodable", Codec.raw("int")).timeout(LONG).replicas(1).open();
+        RemotePriorityQueue<Integer> queue = client.priorityQueue("undecodable", Codec.INT).timeout(LONG).open();
+        raw.insert(new byte[] {7}, 9);
+        queue.insert(1, 2);
+
+        assertThatThrownBy(queue::poll).isInstanceOf(IndexOutOfBoundsException.class).satisfies(failure -> {
+            assertThat(RemotePriorityQueue.undelivered(failure).getKey()).containsExactly(7);
+            assertThat(RemotePriorityQueue.undelivered(failure).getValue()).isEqualTo(9);
+        });
+        assertThat(queue.poll()).isEqualTo(Map.entry(1, 2L));
+    }
+
+    @Test
     void whatIsOutOfRangeChangesNothing() {
         RemotePriorityQueue<String> queue = client.priorityQueue("limits", Codec.UTF_8).timeout(LONG).replicas(1).open();
         queue.insert("least", Long.MIN_VALUE);

@@ -3,8 +3,10 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Throwables;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import java.lang.foreign.MemorySegment;
@@ -16,13 +18,17 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -256,6 +262,81 @@ final class RefusedElementsTest {
             List<Integer> target = new ArrayList<>();
             assertThatIllegalArgumentException().isThrownBy(() -> queue.drainTo(target)).withMessage("undecodable");
             assertThat(target).containsExactly(0, 1, 2);
+        }
+    }
+
+    private static List<Integer> undelivered(ThrowingCallable taking) {
+        Throwable failure = catchThrowable(taking);
+        assertThat(Throwables.getRootCause(failure)).isExactlyInstanceOf(IllegalArgumentException.class).hasMessage("undecodable");
+        return RemoteQueue.undelivered(failure).stream().map(bytes -> Codec.INT.decode(MemorySegment.ofArray(bytes))).toList();
+    }
+
+    @Test
+    void everyWayOfTakingPassesAnUndecodableElement_andItsFailureHasTheBytes() {
+        try (RemoteQueue<Integer> queue = queue(client, new Noting(0, () -> { })).open()) {
+            List<Integer> target = new ArrayList<>();
+            List<ThrowingCallable> takes = List.of(queue::poll, queue::take, queue::remove, () -> queue.poll(1, TimeUnit.MINUTES),
+                    () -> queue.drainTo(new Picky<>(_ -> true)), () -> queue.drainTo(target, 1, TestCluster.LONG),
+                    () -> queue.async().poll().join(), () -> queue.async().take().get(), () -> queue.async().poll(TestCluster.LONG).join());
+            for (ThrowingCallable take : takes) {
+                queue.addAll(List.of(-7, 1));
+                assertThat(undelivered(queue::peek)).isEmpty();
+                assertThat(undelivered(take)).containsExactly(-7);
+                assertThat(drain(queue)).containsExactly(1);
+            }
+            queue.addAll(List.of(0, -1, 1, -2, 2));
+            assertThat(undelivered(() -> queue.drainTo(target))).containsExactly(-1, -2);
+            assertThat(target).containsExactly(0, 1, 2);
+            queue.addAll(List.of(0, -1, 1, -2, 2));
+            assertThat(undelivered(() -> queue.async().drain(9).join())).containsExactly(-1, -2);
+            assertThat(drain(queue)).containsExactly(0, 1, 2);
+        }
+    }
+
+    @Test
+    void aRawQueueTakesTheBytesOfAnUndecodableElement() {
+        try (RemoteQueue<Integer> queue = queue(client, new Noting(5, () -> { })).open();
+                RemoteQueue<byte[]> raw = other.queue(name, Codec.raw("noting")).open()) {
+            queue.add(-1);
+            byte[] stored = raw.peek();
+            raw.addAll(RemoteQueue.undelivered(catchThrowable(queue::poll)));
+            assertThat(List.copyOf(raw)).containsExactly(stored);
+        }
+    }
+
+    @Test
+    void anUndecodableElementThatStaysForItsAcknowledgementIsInNoFailure() {
+        try (RemoteQueue<Integer> queue = queue(client, new Noting(0, () -> { })).acknowledged(Duration.ofHours(1)).open()) {
+            queue.addAll(List.of(-1, -2, -3));
+            assertThat(undelivered(queue::poll)).isEmpty();
+            assertThat(undelivered(() -> queue.async().poll().join())).isEmpty();
+            assertThat(undelivered(() -> queue.async().drain(1).join())).isEmpty();
+        }
+    }
+
+    @Test
+    void anUndecodableElementGoesBackIfTheTargetThrowsFirst() {
+        BlockingQueue<Integer> target = new ArrayBlockingQueue<>(4);
+        // Somebody else fills the target while the batch is in flight.
+        try (RemoteQueue<Integer> queue = queue(client, new Noting(0, () -> target.addAll(numbers(target.size(), 4)))).open()) {
+            queue.addAll(List.of(-1, 1, -2, 2));
+            assertThatIllegalStateException().isThrownBy(() -> queue.drainTo(target));
+            assertThat(undelivered(queue::poll)).containsExactly(-1);
+            assertThat(queue.poll()).isEqualTo(1);
+            assertThat(undelivered(queue::poll)).containsExactly(-2);
+            assertThat(drain(queue)).containsExactly(2);
+        }
+    }
+
+    @Test
+    void anUndecodableElementGoesBackIfItsFutureHasAForcedOutcome() {
+        CompletableFuture<CompletableFuture<Integer>> polled = new CompletableFuture<>();
+        try (RemoteQueue<Integer> seen = queue(other, new Noting(0, () -> { })).open();
+                RemoteQueue<Integer> queue = queue(client, new Noting(0, () -> polled.join().obtrudeValue(0))).open()) {
+            seen.add(-1);
+            polled.complete(queue.async().poll());
+            assertThat(polled.join().join()).isZero();
+            assertThat(undelivered(seen::take)).containsExactly(-1);
         }
     }
 }

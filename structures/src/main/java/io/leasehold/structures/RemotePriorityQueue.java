@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.structures.internal.value.UndeliveredElements;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -69,10 +70,31 @@ public final class RemotePriorityQueue<E> implements RemoteStructure {
         return apply(Verb.GET, element, 0).entries().stream().mapToLong(found -> Longs.fromByteArray(found.getValue())).findAny();
     }
 
-    /// Removes the first element, and returns it with its priority; `null` if there is none.
+    /// Removes the first element, and returns it with its priority; `null` if there is none. If the codec cannot decode the element,
+    /// this throws the codec's exception, from which [#undelivered] gets it.
     public Map.@Nullable Entry<E, Long> poll() {
-        List<Map.Entry<E, Long>> first = entries(apply(Verb.POLL, 0));
-        return first.isEmpty() ? null : first.getFirst();
+        SortedResult result = apply(Verb.POLL, 0);
+        if (result.entries().isEmpty()) {
+            return null;
+        }
+        try {
+            return entries(result).getFirst();
+        } catch (RuntimeException e) {
+            Map.Entry<byte[], byte[]> first = result.entries().getFirst();
+            throw new UndeliveredElements(List.of(first.getKey()), Longs.fromByteArray(first.getValue())).attachTo(e);
+        }
+    }
+
+    /// The encoding and the priority of the element that the [#poll] which threw `failure` has removed; `null` if it has removed none that
+    /// it knows of. A queue that is opened with [Codec#raw] takes these bytes.
+    public static Map.@Nullable Entry<byte[], Long> undelivered(Throwable failure) {
+        for (UndeliveredElements elements : UndeliveredElements.in(failure)) {
+            Long priority = elements.priority();
+            if (priority != null) {
+                return Map.entry(elements.encodings().getFirst(), priority);
+            }
+        }
+        return null;
     }
 
     /// The first `count` elements with their priorities, or all if there are fewer.

@@ -28,6 +28,7 @@ import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.retry.TimedCalls;
 import io.leasehold.structures.internal.retry.TimedCalls.Call;
+import io.leasehold.structures.internal.value.UndeliveredElements;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -125,7 +126,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         Threads.Starter workers = consumers.waiters() == null ? Runnable::run : Threads.task("leasehold-attempt");
         takes = new TimedCalls("taking from queue '" + name + "'", workers, consumers.clock(), graceNanos);
         puts = new TimedCalls("putting into queue '" + name + "'", workers, producers.clock(), graceNanos);
-        undelivered = new Undelivered<>(name, store);
+        undelivered = new Undelivered<>(name, store, codec);
         returned = undelivered.elements();
         search = new QueueSearch<>(store, returned, codec);
         work = new AcceptedWork("queue '" + name + "'", limit, store.pacing(), HeapShare.OF_PROCESS);
@@ -157,6 +158,15 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// @throws IllegalArgumentException if `name` is a map, which stays
     public static void destroy(Session session, String name) {
         Leasehold.on(session).destroyQueue(name);
+    }
+
+    /// The encodings of the elements that the call which threw `failure` has taken out of a queue and could not deliver, in their order.
+    ///
+    /// Without acknowledged delivery, every way of taking throws the codec's exception for an element that it cannot decode, and the next
+    /// call gets the element behind it. [#close] throws for elements that it cannot give back. A queue that is opened with [Codec#raw]
+    /// takes these bytes. `failure` may also have that exception among its causes, as the failure of a future does.
+    public static List<byte[]> undelivered(Throwable failure) {
+        return UndeliveredElements.in(failure).stream().flatMap(elements -> elements.encodings().stream()).toList();
     }
 
     /// Adds an element, or returns `false` if the queue is bounded and full.
@@ -278,10 +288,10 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         }
         Taken<E> kept = returned.poll();
         if (kept != null || call == null) {
-            return kept != null ? kept.get() : takeOne();
+            return kept != null ? kept.handOver() : takeOne();
         }
         List<Taken<E>> taken = takeFor(call, 1, waits(call), call.timeoutNanos()).taken();
-        return taken.isEmpty() ? null : taken.getFirst().get();
+        return taken.isEmpty() ? null : taken.getFirst().handOver();
     }
 
     /// What is only received comes back if this process dies before the caller has it.
@@ -312,7 +322,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             return null;
         }
         undelivered.giveBack(taken.subList(1, taken.size()));
-        return taken.getFirst().get();
+        return taken.getFirst().handOver();
     }
 
     /// Takes the first element, waiting for one as long as it takes.
@@ -430,8 +440,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         requireOpen();
         int moved = 0;
         for (Taken<E> kept = most > 0 ? returned.poll() : null; kept != null; kept = moved < most ? returned.poll() : null) {
+            E element = kept.handOver();
             try {
-                target.add(kept.get());
+                target.add(element);
             } catch (RuntimeException | Error e) {
                 List<Taken<E>> refused = List.of(kept);
                 finish(call, () -> undelivered.giveBack(refused));
@@ -474,23 +485,27 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private int deliver(Claims<E> claims, Collection<? super E> target, int most, @Nullable Call call) {
         List<Taken<E>> taken = claims.taken();
         int delivered = 0;
-        RuntimeException undecodable = null;
+        List<Taken<E>> undecodable = new ArrayList<>();
         try {
             for (; delivered < taken.size() && delivered < most; delivered++) {
                 Taken<E> element = taken.get(delivered);
                 if (element.value() != null || shape.isAcknowledged()) {
                     target.add(element.get());
-                } else if (undecodable == null) {
+                } else {
                     // The elements behind it are taken too, and the target has room for them.
-                    undecodable = element.failureToDecode();
+                    undecodable.add(element);
                 }
             }
-            if (undecodable != null) {
-                throw undecodable;
+            if (!undecodable.isEmpty()) {
+                RuntimeException failure = Taken.failureOf(undecodable);
+                undecodable.clear();
+                throw failure;
             }
             return delivered;
         } finally {
             int count = delivered;
+            // If the target has thrown, no failure carries the undecodable ones, so they go back too.
+            taken.addAll(count, undecodable);
             if (count < taken.size() || (count > 0 && shape.isAcknowledged())) {
                 finish(call, () -> settle(claims, count));
             }
@@ -633,7 +648,8 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     /// It waits up to the timeout for the asynchronous operations. Elements that this object took and has yet to give back get as long
     /// again.
     ///
-    /// @throws OutcomeUnknownException with the number of the puts that were not finished, or of the elements that are lost
+    /// @throws OutcomeUnknownException with the number of the puts that were not finished, or with the elements that could not be given
+    ///     back; see [#undelivered(Throwable)]
     @Override
     public void close() {
         if (!isClosed) {

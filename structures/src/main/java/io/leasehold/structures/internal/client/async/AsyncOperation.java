@@ -24,6 +24,7 @@ public final class AsyncOperation<T extends @Nullable Object> {
     private final @Nullable Consumer<? super T> undelivered;
     private @Nullable T result;
     private @Nullable Throwable failure;
+    private @Nullable Runnable ifFailureIsRefused;
     private boolean hasOutcome;
 
     // The monitor of its AcceptedWork guards these.
@@ -122,6 +123,12 @@ public final class AsyncOperation<T extends @Nullable Object> {
         hasOutcome = true;
     }
 
+    /// Notes a failure that carries elements, and what becomes of them if a caller has forced the outcome of the future.
+    public void failCarrying(Throwable cause, Runnable ifRefused) {
+        ifFailureIsRefused = ifRefused;
+        fail(cause);
+    }
+
     /// Notes what `work` returns or throws.
     public void settleBy(Supplier<? extends T> work) {
         try {
@@ -151,7 +158,9 @@ public final class AsyncOperation<T extends @Nullable Object> {
     /// Completes the future, which runs the caller's callbacks.
     void complete() {
         if (failure != null) {
-            future.fail(failure);
+            if (!future.fail(failure) && ifFailureIsRefused != null) {
+                ifFailureIsRefused.run();
+            }
         } else if (!future.succeed(result) && result != null && undelivered != null) {
             undelivered.accept(result);
         }

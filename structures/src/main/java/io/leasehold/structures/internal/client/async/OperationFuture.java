@@ -65,9 +65,9 @@ final class OperationFuture<T extends @Nullable Object> extends CompletableFutur
         return (isWithdrawn && withdrawal != null) ? withdrawal.getAsBoolean() : super.complete(result);
     }
 
-    /// Completes with the operation's own failure.
-    void fail(Throwable failure) {
-        super.completeExceptionally(failure);
+    /// Completes with the operation's own failure, and returns whether the future has taken it.
+    boolean fail(Throwable failure) {
+        return super.completeExceptionally(failure);
     }
 
     @Override

@@ -186,10 +186,11 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
 
     private Taken<E> decode(NodeAnswer.Element element, LogPosition since) {
         MemorySegment bytes = MemorySegment.ofArray(element.bytes());
+        Taken.Origin origin = shape.isAcknowledged() ? Taken.Origin.NONE : new Taken.Origin(element.id(), since, bytes);
         try {
-            return new Taken<>(codec.decode(bytes), null, null, new Taken.Origin(element.id(), since, bytes));
+            return new Taken<>(codec.decode(bytes), null, null, origin);
         } catch (RuntimeException e) {
-            return Taken.failed(e, null);
+            return new Taken<>(null, e, null, origin);
         }
     }
 

@@ -5,10 +5,12 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.async.HandleTimer;
 import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.value.UndeliveredElements;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -36,10 +38,12 @@ public final class Undelivered<E> {
     private final ReentrantLock puttingBack = new ReentrantLock();
     private final String name;
     private final QueueStore<E> store;
+    private final Codec<E> codec;
 
-    public Undelivered(String name, QueueStore<E> store) {
+    public Undelivered(String name, QueueStore<E> store, Codec<E> codec) {
         this.name = name;
         this.store = store;
+        this.codec = codec;
     }
 
     /// Those that are not back yet. The caller may take any of them.
@@ -48,13 +52,11 @@ public final class Undelivered<E> {
     }
 
     /// Gives back elements that are out of the queue, in their order. It waits for one attempt, and never throws.
-    ///
-    /// It drops what the codec cannot decode: at the head, that would fail every take for ever.
     public void giveBack(List<Taken<E>> taken) {
         if (taken.isEmpty()) {
             return;
         }
-        taken.reversed().stream().filter(element -> element.value() != null).forEachOrdered(elements::addFirst);
+        taken.reversed().stream().filter(Taken::isIntact).forEachOrdered(elements::addFirst);
         if (putBack()) {
             schedule();
         }
@@ -115,16 +117,18 @@ public final class Undelivered<E> {
 
     /// Puts back all that the queue takes until the deadline.
     ///
-    /// @throws OutcomeUnknownException if it has had to drop some
+    /// @throws OutcomeUnknownException with the bytes of those that are left
     public void close(RetryDeadline deadline) {
         for (int attempts = 0; putBack() && !elements.isEmpty() && !deadline.isOver(); attempts++) {
             deadline.pacing().backOff(attempts, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
         }
-        int lost = elements.size();
-        elements.clear();
-        if (lost > 0) {
-            throw OutcomeUnknownException.of("queue '" + name + "' is closed, but has lost " + lost
-                    + " elements that were taken, were not delivered, and could not be put back", null);
+        List<byte[]> lost = new ArrayList<>();
+        for (Taken<E> element = elements.poll(); element != null; element = elements.poll()) {
+            lost.add(element.encoding(codec));
+        }
+        if (!lost.isEmpty()) {
+            throw OutcomeUnknownException.of("queue '" + name + "' is closed, but has lost " + lost.size()
+                    + " elements that were taken, were not delivered, and could not be put back", new UndeliveredElements(lost, null));
         }
     }
 }

@@ -100,7 +100,7 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
         if (take == null) {
             left.add(element);
         } else if (element.value() == null) {
-            take.operation().fail(element.failureToDecode());
+            fail(take.operation(), List.of(element));
         } else if (take instanceof Receive<E, ?> receive) {
             receive.deliver(element, taker.claimOn(element));
         } else if (take instanceof Poll<E> poll) {
@@ -114,12 +114,23 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
         }
     }
 
+    /// The elements go back if the future does not take the failure that carries them.
+    private void fail(AsyncOperation<?> operation, List<Taken<E>> undecodable) {
+        operation.failCarrying(Taken.failureOf(undecodable), () -> undelivered.giveBack(undecodable));
+    }
+
     /// A failed future cannot deliver the elements that were taken before the failure.
     private void drain(Drain<E> drain, QueueStore.Taker<E> taker, List<Taken<E>> taken) {
         int count = 0;
         try {
             for (boolean isLast = false; !isLast && taken.size() < drain.most;) {
                 isLast = gather(taker, drain.most - taken.size(), true, taken);
+            }
+            List<Taken<E>> undecodable = taken.stream().filter(element -> element.value() == null).toList();
+            if (!undecodable.isEmpty()) {
+                fail(drain.operation, undecodable);
+                taken.removeIf(element -> element.value() == null);
+                return;
             }
             List<E> drained = taken.stream().limit(Math.max(0, drain.most)).map(Taken::get).collect(Collectors.toList());
             count = drain.operation.future().isDone() ? 0 : drained.size();
@@ -130,18 +141,17 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
         }
     }
 
-    /// What cannot be decoded is of no use to another consumer either.
+    /// What cannot be decoded stays claimed until its claim lapses, or it would keep this consumer from the elements behind it.
     private void settle(QueueStore.Taker<E> taker, List<Taken<E>> delivered, List<Taken<E>> left) {
-        List<Taken<E>> usable = left.stream().filter(element -> element.value() != null).toList();
         if (!claims()) {
-            undelivered.giveBack(usable);
+            undelivered.giveBack(left);
             return;
         }
         try {
             if (!delivered.isEmpty()) {
                 taker.acknowledge(delivered);
             }
-            usable.forEach(element -> taker.claimOn(element).release());
+            left.stream().filter(element -> element.value() != null).forEach(element -> taker.claimOn(element).release());
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "elements come back when their claims have lapsed", e);
         }

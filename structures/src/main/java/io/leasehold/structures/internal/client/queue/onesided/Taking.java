@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.format.queue.SlotPage;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -212,11 +213,14 @@ final class Taking<E> {
             if (elements == null) {
                 return Taken.failed(Objects.requireNonNull(failure), place);
             }
+            MemorySegment bytes = null;
             try {
-                return new Taken<>(elements.get(index), null, place,
-                        place != null ? Taken.Origin.NONE : Taken.Origin.at(rank).keeping(codec, elements.bytes(index)));
+                bytes = elements.bytes(index);
+                return new Taken<>(codec.decode(bytes), null, place,
+                        place != null ? Taken.Origin.NONE : Taken.Origin.at(rank).keeping(codec, bytes));
             } catch (RuntimeException e) {
-                return Taken.failed(e, place);
+                return place != null || bytes == null ? Taken.failed(e, place)
+                        : new Taken<>(null, e, null, Taken.Origin.at(rank).with(bytes));
             }
         }
     }

@@ -4,8 +4,10 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.structures.internal.value.UndeliveredElements;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -33,17 +35,45 @@ public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @N
         public Origin keeping(Codec<?> codec, MemorySegment stored) {
             boolean isLossless = codec.equals(Codec.BYTES) || codec.equals(Codec.UTF_8) || codec.equals(Codec.LONG)
                     || codec.equals(Codec.INT);
-            return isLossless ? this : new Origin(rank, since, MemorySegment.ofArray(stored.toArray(ValueLayout.JAVA_BYTE)));
+            return isLossless ? this : with(stored);
+        }
+
+        /// Keeps a copy of `stored`.
+        public Origin with(MemorySegment stored) {
+            return new Origin(rank, since, MemorySegment.ofArray(stored.toArray(ValueLayout.JAVA_BYTE)));
         }
     }
 
+    /// One that is still in the queue, or whose block is damaged.
     public static <E> Taken<E> failed(RuntimeException failure, @Nullable ElementPlace place) {
         return new Taken<>(null, failure, place, Origin.NONE);
+    }
+
+    /// The failure for the caller who has taken these elements, which have no values. It carries the bytes of those that were taken for
+    /// good, so nobody may give them back afterwards.
+    public static <E> RuntimeException failureOf(List<Taken<E>> undecodable) {
+        RuntimeException first = undecodable.getFirst().failureToDecode();
+        List<byte[]> encodings = undecodable.stream().map(element -> element.origin().bytes()).filter(Objects::nonNull)
+                .map(bytes -> bytes.toArray(ValueLayout.JAVA_BYTE)).toList();
+        return encodings.isEmpty() ? first : new UndeliveredElements(encodings, null).attachTo(first);
+    }
+
+    /// Whether there is anything to give back, which a damaged block does not leave.
+    public boolean isIntact() {
+        return value != null || origin.bytes != null;
     }
 
     /// The bytes with which it goes back.
     public byte[] encoding(Codec<E> codec) {
         return origin.bytes != null ? origin.bytes.toArray(ValueLayout.JAVA_BYTE) : ArrayCodec.view(codec, get());
+    }
+
+    /// The element for the caller who has taken it; see [#failureOf].
+    public E handOver() {
+        if (value == null) {
+            throw failureOf(List.of(this));
+        }
+        return value;
     }
 
     /// The element.
@@ -54,8 +84,7 @@ public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @N
         return value;
     }
 
-    /// Why it has no value.
-    public RuntimeException failureToDecode() {
+    private RuntimeException failureToDecode() {
         return failure != null ? failure : new IllegalStateException("the codec decoded null");
     }
 
