@@ -3,6 +3,7 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.Schedule;
 import io.leasehold.structures.internal.memory.SimulatedMemory;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -126,6 +128,24 @@ final class QueueUndeliveredTest {
         // The asynchronous calls acknowledge after their futures have completed, so that may still be in flight.
         Await.until(Duration.ofSeconds(20), "the segments and their blocks to be given back",
                 () -> queue.poll() == null && node.allocatedBytes() < full / 3);
+    }
+
+    @Test
+    void anAsynchronousDrainReturnsWhatItHas_ifAFullNodeRefusesFurtherClaims() {
+        open(ACKNOWLEDGED).addAll(ALL);
+        SimulatedMemory memory = new SimulatedMemory(node, 2, false);
+        AtomicInteger decoded = new AtomicInteger();
+        RemoteQueue<Long> queue = OnMemory.queue(memory, "undelivered", Codec.of("long", (value, out) -> out.putLong(value), in -> {
+            decoded.incrementAndGet();
+            return in.getLong();
+        }), ACKNOWLEDGED, true);
+        opened.add(queue);
+        memory.hook((_, _, _) -> {
+            if (decoded.compareAndSet(16, 17)) {
+                throw CapacityException.of("the node is full");
+            }
+        });
+        assertThat(queue.async().drain(ALL.size()).join()).isEqualTo(ALL.subList(0, 16));
     }
 
     @Test

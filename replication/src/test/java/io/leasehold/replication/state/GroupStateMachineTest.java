@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -149,6 +150,25 @@ final class GroupStateMachineTest implements RunSeed.Reported {
         Edit expiring = new Edit(Ints.toByteArray(1), Edit.Condition.ALWAYS, Edit.NOTHING, Edit.Action.WRITE, new byte[1], 1000, false);
         assertThat(apply(0, new Entry.Run(Command.repeatable(MAP, new Operation.Edits(List.of(expiring))))))
                 .isEqualTo(new NodeAnswer.Full());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFullNodeRefusesATakeOnlyWhile65536DeliveriesAreUnacknowledged(boolean acknowledges) {
+        int queue = 2;
+        int batches = 65_536 / Operation.BATCH_MAX;
+        apply(ROOM, new Entry.Term(5));
+        apply(ROOM, new Entry.Attach(queue, new Spec(Spec.Kind.QUEUE, "queue", List.of(), 1 << 20, acknowledges ? 1_000_000 : 0), 1));
+        Entry.Run put = new Entry.Run(Command.repeatable(queue, new Operation.Put(Collections.nCopies(Operation.BATCH_MAX, new byte[1]))));
+        Entry.Run take = new Entry.Run(Command.repeatable(queue, new Operation.Take(Operation.BATCH_MAX)));
+        IntStream.rangeClosed(0, batches).forEach(_ -> apply(ROOM, put));
+        List<NodeAnswer.Elements> taken = IntStream.range(0, batches).mapToObj(_ -> (NodeAnswer.Elements) apply(0, take)).toList();
+        if (acknowledges) {
+            assertThat(apply(0, take)).isEqualTo(new NodeAnswer.Full());
+            Operation first = new Operation.Acknowledge(taken.getFirst().receipt(), List.of(0L));
+            assertThat(apply(0, new Entry.Run(Command.repeatable(queue, first)))).isEqualTo(new NodeAnswer.Value(1));
+        }
+        assertThat(((NodeAnswer.Elements) apply(0, take)).elements()).hasSize(Operation.BATCH_MAX);
     }
 
     private Map<Integer, Integer> entries(int keys) {

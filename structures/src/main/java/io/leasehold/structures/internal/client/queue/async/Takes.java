@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.queue.async;
 
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.internal.client.async.AsyncOperation;
 import io.leasehold.structures.internal.client.queue.QueueStore;
@@ -124,7 +125,15 @@ record Takes<E>(QueueStore<E> store, Undelivered<E> undelivered) implements Queu
         int count = 0;
         try {
             for (boolean isLast = false; !isLast && taken.size() < drain.most;) {
-                isLast = gather(taker, drain.most - taken.size(), true, taken);
+                try {
+                    isLast = gather(taker, drain.most - taken.size(), true, taken);
+                } catch (CapacityException e) {
+                    // A full node limits the claims, and those of this drain end only when it has its result.
+                    if (taken.isEmpty()) {
+                        throw e;
+                    }
+                    isLast = true;
+                }
             }
             List<Taken<E>> undecodable = taken.stream().filter(element -> element.value() == null).toList();
             if (!undecodable.isEmpty()) {
