@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.client.map.async.MapPipeline;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.value.EvolvingCodec;
+import io.leasehold.structures.internal.value.KeepingCodec;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -102,8 +103,8 @@ public final class AsyncRemoteHashMap<K, V> {
     }
 
     /// Such a codec keeps what it does not know of the value that it replaces, which takes a read first.
-    private boolean isEvolving() {
-        return values instanceof EvolvingCodec;
+    private boolean keepsUnknown() {
+        return values instanceof KeepingCodec;
     }
 
     private static <T> T value(@Nullable T value) {
@@ -152,20 +153,20 @@ public final class AsyncRemoteHashMap<K, V> {
 
     /// See [RemoteHashMap#replace(Object, Object)].
     public CompletableFuture<@Nullable V> replace(K key, V value) {
-        return isEvolving() ? alone(key, Collections.singletonList(value), () -> map.replace(key, value))
+        return values instanceof EvolvingCodec ? alone(key, Collections.singletonList(value), () -> map.replace(key, value))
                 : change(key, () -> Change.replace(values, value(value), map.lifeNanos()), Change::takePrevious);
     }
 
     /// See [RemoteHashMap#replace(Object, Object, Object)].
     public CompletableFuture<Boolean> replace(K key, V oldValue, V newValue) {
-        return isEvolving() ? alone(key, Arrays.asList(oldValue, newValue), () -> map.replace(key, oldValue, newValue))
+        return keepsUnknown() ? alone(key, Arrays.asList(oldValue, newValue), () -> map.replace(key, oldValue, newValue))
                 : change(key, () -> Change.replace(values, map.matching(value(oldValue)), value(newValue), map.lifeNanos()),
                         Change::hasChanged);
     }
 
     /// See [RemoteHashMap#replace(Object, Object, Object, Duration)].
     public CompletableFuture<Boolean> replace(K key, V oldValue, V newValue, Duration timeToLive) {
-        return isEvolving() ? alone(key, Arrays.asList(oldValue, newValue), () -> map.replace(key, oldValue, newValue, timeToLive))
+        return keepsUnknown() ? alone(key, Arrays.asList(oldValue, newValue), () -> map.replace(key, oldValue, newValue, timeToLive))
                 : change(key, () -> Change.replace(values, map.matching(value(oldValue)), value(newValue),
                         MapOptions.lifeNanos(timeToLive)), Change::hasChanged);
     }

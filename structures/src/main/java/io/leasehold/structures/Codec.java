@@ -1,7 +1,7 @@
 package io.leasehold.structures;
 
 import io.leasehold.rdma.internal.shared.InternalApi;
-import io.leasehold.structures.internal.value.EvolvingCodec;
+import io.leasehold.structures.internal.value.KeepingCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +86,7 @@ public interface Codec<T> {
     /// @hidden
     @InternalApi
     static byte[] keepUnknown(Codec<?> codec, byte[] stored, byte[] next) {
-        return codec instanceof EvolvingCodec evolving ? evolving.keepUnknown(stored, next) : next;
+        return codec instanceof KeepingCodec keeping ? keeping.keepUnknown(stored, next) : next;
     }
 
     /// A codec for lists without `null`. Decoded lists are unmodifiable.

@@ -28,8 +28,8 @@ public record Stored<T>(T value, MemorySegment bytes) {
 
     /// The bytes with which `value` takes the place of `stored`; `null` if the codec's own will do.
     public static <T> @Nullable MemorySegment over(Codec<T> codec, T value, MemorySegment stored) {
-        return codec instanceof EvolvingCodec evolving
-                ? MemorySegment.ofArray(evolving.keepUnknown(stored.toArray(ValueLayout.JAVA_BYTE), ArrayCodec.encode(codec, value)))
+        return codec instanceof KeepingCodec keeping
+                ? MemorySegment.ofArray(keeping.keepUnknown(stored.toArray(ValueLayout.JAVA_BYTE), ArrayCodec.encode(codec, value)))
                 : null;
     }
 

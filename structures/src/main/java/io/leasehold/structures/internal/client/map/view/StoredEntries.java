@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.value.Equality;
 import io.leasehold.structures.internal.value.EvolvingCodec;
 import io.leasehold.structures.internal.value.Expected;
+import io.leasehold.structures.internal.value.KeepingCodec;
 import io.leasehold.structures.internal.value.Stored;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -101,7 +102,7 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     /// As [#replace(Object, Object)], for a value that matches `expected`.
     public boolean replace(K key, V expected, V value, long life) {
         Predicate<MemorySegment> matches = values.bytesTo(expected);
-        return codec instanceof EvolvingCodec
+        return codec instanceof KeepingCodec
                 ? store.get().run("replace", key, new Remapping<>(codec, _ -> value, null, life).onlyIf(matches)).result() != null
                 : store.get().run("replace", key, Change.replace(codec, matches, value, life)).hasChanged();
     }
