@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Longs;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.object.PriorityQueueType.Verb;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
@@ -79,9 +80,9 @@ public final class RemotePriorityQueue<E> implements RemoteStructure {
         }
         try {
             return entries(result).getFirst();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             Map.Entry<byte[], byte[]> first = result.entries().getFirst();
-            throw new UndeliveredElements(List.of(first.getKey()), Longs.fromByteArray(first.getValue())).attachTo(e);
+            throw Taken.thrown(new UndeliveredElements(List.of(first.getKey()), Longs.fromByteArray(first.getValue())).attachTo(e));
         }
     }
 

@@ -497,9 +497,9 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
                 }
             }
             if (!undecodable.isEmpty()) {
-                RuntimeException failure = Taken.failureOf(undecodable);
+                Throwable failure = Taken.failureOf(undecodable);
                 undecodable.clear();
-                throw failure;
+                throw Taken.thrown(failure);
             }
             return delivered;
         } finally {

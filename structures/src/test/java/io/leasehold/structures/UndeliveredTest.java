@@ -47,8 +47,8 @@ final class UndeliveredTest {
     @Test
     void closeThrowsWithTheElementThatCannotBeGivenBack() {
         try (TestCluster cluster = TestCluster.inMemory(1).startAll()) {
-            RemoteQueue<Integer> queue = cluster.connect().queue("queue", Codec.INT).timeout(Duration.ofSeconds(1)).open();
-            queue.addAll(ELEMENTS);
+            cluster.connect().queue("queue", Codec.INT).timeout(TestCluster.LONG).open().addAll(ELEMENTS);
+            RemoteQueue<Integer> queue = cluster.connect().queue("queue", Codec.INT).timeout(Duration.ofSeconds(2)).open();
             @SuppressWarnings("serial") // It is never serialized.
             List<Integer> refusing = new ArrayList<>() {
                 @Override

@@ -47,7 +47,7 @@ public final class UndeliveredElements extends RuntimeException {
 
     /// Returns `failure` with these elements, or a copy of it if it cannot carry them. A codec may throw one object again and again, as
     /// compiled code does with a frequent [NullPointerException].
-    public RuntimeException attachTo(RuntimeException failure) {
+    public Throwable attachTo(Throwable failure) {
         synchronized (failure) {
             if (in(failure).isEmpty()) {
                 failure.addSuppressed(this);
@@ -56,9 +56,9 @@ public final class UndeliveredElements extends RuntimeException {
         return in(failure).contains(this) ? failure : copyOf(failure);
     }
 
-    /// The copy has not `failure` for its cause, because that may carry the elements of an earlier call.
-    private RuntimeException copyOf(RuntimeException failure) {
-        RuntimeException copy;
+    /// The copy does not refer to `failure`, which may carry the elements of an earlier call.
+    private Throwable copyOf(Throwable failure) {
+        Throwable copy;
         try {
             copy = failure.getClass().getConstructor(String.class).newInstance(failure.getMessage());
             copy.addSuppressed(this);

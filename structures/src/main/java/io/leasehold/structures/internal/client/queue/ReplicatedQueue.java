@@ -189,7 +189,7 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
         Taken.Origin origin = shape.isAcknowledged() ? Taken.Origin.NONE : new Taken.Origin(element.id(), since, bytes);
         try {
             return new Taken<>(codec.decode(bytes), null, null, origin);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             return new Taken<>(null, e, null, origin);
         }
     }

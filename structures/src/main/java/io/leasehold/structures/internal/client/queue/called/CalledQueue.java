@@ -95,7 +95,7 @@ public final class CalledQueue<E> implements QueuePath<E> {
         try {
             return new Taken<>(ArrayCodec.decode(codec, all, at, length), null, place,
                     origin == null ? Taken.Origin.NONE : origin.keeping(codec, MemorySegment.ofArray(all).asSlice(at, length)));
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             return origin == null ? Taken.failed(e, place)
                     : new Taken<>(null, e, null, origin.with(MemorySegment.ofArray(all).asSlice(at, length)));
         }

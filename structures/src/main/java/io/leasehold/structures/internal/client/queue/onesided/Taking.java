@@ -218,7 +218,7 @@ final class Taking<E> {
                 bytes = elements.bytes(index);
                 return new Taken<>(codec.decode(bytes), null, place,
                         place != null ? Taken.Origin.NONE : Taken.Origin.at(rank).keeping(codec, bytes));
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 return place != null || bytes == null ? Taken.failed(e, place)
                         : new Taken<>(null, e, null, Taken.Origin.at(rank).with(bytes));
             }

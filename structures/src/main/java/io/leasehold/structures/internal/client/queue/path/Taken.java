@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.queue.path;
 
+import com.google.common.base.Throwables;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.format.queue.ElementPlace;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
@@ -14,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// An element that was taken from its slot, or claimed.
 ///
 /// @param value the element, unless it could not be decoded
-/// @param failure why it could not
+/// @param failure why it could not, which is unchecked
 /// @param place where it is, and held by whom, if it is in the queue still; `null` if it was taken
 /// @param origin what it takes to give it back, if it was taken
-public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @Nullable ElementPlace place, Origin origin) {
+public record Taken<E>(@Nullable E value, @Nullable Throwable failure, @Nullable ElementPlace place, Origin origin) {
     /// Where an element has stood in its queue.
     ///
     /// @param rank is lower for an element that stood before another. In a replicated queue it is the element's id.
@@ -45,17 +46,23 @@ public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @N
     }
 
     /// One that is still in the queue, or whose block is damaged.
-    public static <E> Taken<E> failed(RuntimeException failure, @Nullable ElementPlace place) {
+    public static <E> Taken<E> failed(Throwable failure, @Nullable ElementPlace place) {
         return new Taken<>(null, failure, place, Origin.NONE);
     }
 
     /// The failure for the caller who has taken these elements, which have no values. It carries the bytes of those that were taken for
     /// good, so nobody may give them back afterwards.
-    public static <E> RuntimeException failureOf(List<Taken<E>> undecodable) {
-        RuntimeException first = undecodable.getFirst().failureToDecode();
-        List<byte[]> encodings = undecodable.stream().map(element -> element.origin().bytes()).filter(Objects::nonNull)
-                .map(bytes -> bytes.toArray(ValueLayout.JAVA_BYTE)).toList();
+    public static <E> Throwable failureOf(List<Taken<E>> undecodable) {
+        Throwable first = undecodable.getFirst().failureToDecode();
+        List<byte[]> encodings = undecodable.stream().filter(Taken::isIntact)
+                .map(element -> Objects.requireNonNull(element.origin.bytes).toArray(ValueLayout.JAVA_BYTE)).toList();
         return encodings.isEmpty() ? first : new UndeliveredElements(encodings, null).attachTo(first);
+    }
+
+    /// Throws what a codec has thrown, which is an [Error] if a deployment lacks a class.
+    public static RuntimeException thrown(Throwable failure) {
+        Throwables.throwIfUnchecked(failure);
+        throw new IllegalArgumentException(failure);
     }
 
     /// Whether there is anything to give back, which a damaged block does not leave.
@@ -71,7 +78,7 @@ public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @N
     /// The element for the caller who has taken it; see [#failureOf].
     public E handOver() {
         if (value == null) {
-            throw failureOf(List.of(this));
+            throw thrown(failureOf(List.of(this)));
         }
         return value;
     }
@@ -79,12 +86,12 @@ public record Taken<E>(@Nullable E value, @Nullable RuntimeException failure, @N
     /// The element.
     public E get() {
         if (value == null) {
-            throw failureToDecode();
+            throw thrown(failureToDecode());
         }
         return value;
     }
 
-    private RuntimeException failureToDecode() {
+    private Throwable failureToDecode() {
         return failure != null ? failure : new IllegalStateException("the codec decoded null");
     }
 
