@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
@@ -15,8 +16,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.AbstractCollection;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -205,12 +208,56 @@ final class RefusedElementsTest {
         }
     }
 
+    /// A producer puts an element after each refusal, so that no two that come back are neighbours.
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20})
+    void anyNumberOfRefusedElementsKeepTheirPlaces(int waiting) throws Exception {
+        int refused = 24;
+        try (RemoteQueue<Integer> queue = open(client, false); RemoteQueue<Integer> seen = open(other, false);
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            int next = refused + waiting;
+            queue.addAll(numbers(0, next));
+            List<Map.Entry<CompletableFuture<Boolean>, Future<?>>> drains = new ArrayList<>();
+            for (int i = 0; i < refused; i++) {
+                CompletableFuture<Boolean> verdict = new CompletableFuture<>();
+                CompletableFuture<Integer> held = new CompletableFuture<>();
+                drains.add(Map.entry(verdict, threads.submit(() -> refuse(queue, 1, element -> held.complete(element) && verdict.join()))));
+                held.get();
+            }
+            Collections.shuffle(drains, new SplittableRandom(waiting));
+            for (Map.Entry<CompletableFuture<Boolean>, Future<?>> drain : drains) {
+                drain.getKey().complete(false);
+                drain.getValue().get();
+                if (waiting > 0) {
+                    seen.add(next++);
+                }
+            }
+            assertThat(seen.size()).isEqualTo(next);
+            assertThat(List.copyOf(seen)).isEqualTo(numbers(0, next));
+            for (int i = 0; i < next; i++) {
+                assertThat(seen.peek()).isEqualTo(i);
+                assertThat((i % 3 == 0 ? queue : seen).poll()).isEqualTo(i);
+            }
+        }
+    }
+
+    @Test
+    void aBatchThatGoesBackOverManySegmentsKeepsItsPlace() {
+        try (RemoteQueue<Integer> queue = queue(client, new Noting(0, () -> { })).open()) {
+            queue.add(-1);
+            queue.addAll(numbers(0, 330));
+            assertThat(undelivered(() -> queue.async().drain(301).join())).containsExactly(-1);
+            assertThat(List.copyOf(queue)).isEqualTo(numbers(0, 330));
+            assertThat(drain(queue)).isEqualTo(numbers(0, 330));
+        }
+    }
+
     @Test
     void consumersThatOftenRefuseGetEachElementOnce() throws Exception {
         try (RemoteQueue<Integer> queue = open(client, false); RemoteQueue<Integer> seen = open(other, false);
                 ExecutorService threads = Executors.newCachedThreadPool()) {
             queue.addAll(numbers(0, 200));
-            List<Future<Picky<Integer>>> consumers = numbers(0, 4).stream().map(i -> threads.submit(() -> {
+            List<Future<Picky<Integer>>> consumers = numbers(0, 12).stream().map(i -> threads.submit(() -> {
                 SplittableRandom random = new SplittableRandom(i);
                 Picky<Integer> target = new Picky<>(_ -> random.nextInt(4) > 0);
                 while (true) {
@@ -290,6 +337,18 @@ final class RefusedElementsTest {
             queue.addAll(List.of(0, -1, 1, -2, 2));
             assertThat(undelivered(() -> queue.async().drain(9).join())).containsExactly(-1, -2);
             assertThat(drain(queue)).containsExactly(0, 1, 2);
+        }
+    }
+
+    @Test
+    void anErrorOfTheCodecLosesNoElement() {
+        Runnable lacking = () -> {
+            throw new NoClassDefFoundError("Order");
+        };
+        try (RemoteQueue<Integer> queue = queue(client, new Noting(0, lacking)).open()) {
+            queue.addAll(numbers(0, 3));
+            assertThat(RemoteQueue.undelivered(catchThrowableOfType(NoClassDefFoundError.class, queue::poll))).hasSize(1);
+            assertThat(RemoteQueue.undelivered(catchThrowableOfType(NoClassDefFoundError.class, () -> drain(queue)))).hasSize(2);
         }
     }
 

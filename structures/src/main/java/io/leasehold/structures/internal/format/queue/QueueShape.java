@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///  64  first     the oldest segment that is not recycled
 /// 128  head      where elements are taken
 /// 192  tail      where elements are put
-/// 256  released  how often elements were given back; without acknowledged delivery, eight words of ReturnedRange
+/// 256  released  how often elements were given back; without acknowledged delivery, seven ReturnedRange and StampedSegments
 /// 320  putting   a producer that asks for its turn, see Turns
 /// 384  taking    a consumer that does
 /// 448  length:8 | name of the codec, up to 60 bytes of UTF-8                    written once

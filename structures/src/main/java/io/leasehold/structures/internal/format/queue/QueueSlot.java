@@ -30,6 +30,8 @@ import io.leasehold.structures.internal.memory.Memory;
 /// ```
 /// `tag` is a number that nobody else uses: whoever lost the answer to its CAS reads the slot and knows whether it won, and a word
 /// that was seen unchanged did not change in between.
+///
+/// A *stamp* is a mark with a `count` of 0, whose tag begins with the 16 bits of a rank; see [StampedSegments].
 public final class QueueSlot {
     /// The length of a slot.
     public static final int BYTES = 2 * Long.BYTES;
@@ -54,6 +56,7 @@ public final class QueueSlot {
     static final int HOLD_COUNT_SHIFT = 54;
     public static final long TAG_MASK = (1L << HOLD_COUNT_SHIFT) - 1;
 
+    private static final int RANK_SHIFT = HOLD_COUNT_SHIFT - Character.SIZE;
     /// A block is heavy if it has more than that for each of its elements.
     private static final int LIGHT_BYTES = 1024;
     private static final long LENGTH_MASK = (1L << LENGTH_BITS) - 1;
@@ -103,6 +106,25 @@ public final class QueueSlot {
     /// @param count 1, or how many were taken together
     public static long hold(int state, int count, long tag) {
         return (long) state << STATE_SHIFT | (long) count << HOLD_COUNT_SHIFT | tag & TAG_MASK;
+    }
+
+    /// The mark of an element that was given back, and that no [ReturnedRange] of the root names.
+    public static long stamp(int rank, long tag) {
+        return hold(MARKED, 0, (long) rank << RANK_SHIFT | tag & (1L << RANK_SHIFT) - 1);
+    }
+
+    /// A new mark in place of `hold`, which keeps a stamp.
+    public static long markOver(long hold, long tag) {
+        return isStamped(hold) ? stamp(rank(hold), tag) : hold(MARKED, 1, tag);
+    }
+
+    public static boolean isStamped(long hold) {
+        return isMarked(hold) && holdCount(hold) == 0;
+    }
+
+    /// The rank in a stamp.
+    public static int rank(long hold) {
+        return (char) (hold >>> RANK_SHIFT);
     }
 
     public static int state(long hold) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// A word is only a hint: 0 is vacant, and a range whose elements are gone means nothing. Of two ranges, the one with the lower `rank` goes
 /// first. That is the number of the slot which its elements had before, modulo 2^16.
 public record ReturnedRange(long word) {
-    /// So many words lie at [QueueShape#RETURNED_AT].
+    /// So many words lie at [QueueShape#RETURNED_AT], of which the last is a [StampedSegments].
     public static final int WORDS = 8;
     private static final int COUNT_MAX = 1024;
     private static final int SERIAL_SHIFT = 42;
@@ -60,13 +60,26 @@ public record ReturnedRange(long word) {
         return from() + ((int) (word >>> COUNT_SHIFT) & 2 * COUNT_MAX - 1);
     }
 
+    public boolean has(long segment, int position) {
+        return segmentsBehind(segment) == 0 && position >= from() && position < to();
+    }
+
     public int rank() {
         return (char) word;
     }
 
-    /// This range with the slots of `next`; `null` unless those follow it and fit.
-    public @Nullable ReturnedRange joinedWith(ReturnedRange next) {
-        boolean fits = next.segmentsBehind(word) == 0 && next.from() == to() && next.to() - from() <= COUNT_MAX;
+    /// Adds this range to the end of a list, as a part of the last one if it can be.
+    public void appendTo(List<ReturnedRange> ranges) {
+        ReturnedRange joined = ranges.isEmpty() ? null : ranges.getLast().joinedWith(this);
+        if (joined != null) {
+            ranges.removeLast();
+        }
+        ranges.add(joined != null ? joined : this);
+    }
+
+    /// This range with the slots of `next`; `null` unless those follow it, have its rank and fit.
+    @Nullable ReturnedRange joinedWith(ReturnedRange next) {
+        boolean fits = next.segmentsBehind(word) == 0 && next.from() == to() && next.rank() == rank() && next.to() - from() <= COUNT_MAX;
         return fits ? of(word, from(), next.to() - from(), rank()) : null;
     }
 }

@@ -91,14 +91,14 @@ final class ResidentChanges {
         if (!QueueSlot.isLeft(hold)) {
             return false;
         }
-        long mark = QueueSlot.hold(QueueSlot.MARKED, 1, tag);
+        long mark = QueueSlot.markOver(hold, tag);
         requireWon(swap(segment, position, hold, mark));
         ElementPlace first = segments.firstLeft();
         long ahead = first == null ? -1 : layout.between(first.segment(), first.position(), segment, position);
         if (first == null || ahead < 0) {
             return false;
         }
-        requireWon(ahead == 0 || swap(first.segment(), first.position(), first.hold(), mark));
+        requireWon(ahead == 0 || swap(first.segment(), first.position(), first.hold(), QueueSlot.markOver(first.hold(), tag)));
         requireWon(change(segment, position, mark, TAKEN));
         return true;
     }

@@ -31,10 +31,30 @@ final class ReturnedRangeTest {
     }
 
     @Test
+    void aStampIsAsDrawn_andAMarkKeepsIt() {
+        long stamp = QueueSlot.stamp(65_535, -1);
+        assertThat(QueueSlot.markOver(stamp, 5)).isEqualTo(1L << 61 | 65_535L << 38 | 5);
+        assertThat(QueueSlot.isStamped(QueueSlot.markOver(QueueSlot.FREE, -1))).isFalse();
+    }
+
+    @Test
+    void stampedSegmentsAreAsDrawn_andGrowAndShrinkWhereSerialsAndRanksWrapAround() {
+        StampedSegments one = new StampedSegments(0).with(range(1, 9, 1, 4), 6);
+        assertThat(one.word()).isEqualTo(1L << 42 | 7L << 27 | 4);
+        StampedSegments all = one.with(range(LAST_SERIAL, 0, 1, 65_535), 0).with(range(3, 0, 1, 5), 0);
+        assertThat(all.word()).isEqualTo(LAST_SERIAL << 42 | 9L << 27 | 4L << 16 | 65_535);
+        assertThat(all.narrowedTo(List.of(range(1, 9, 1, 5), range(3, 0, 1, 4))).word()).isEqualTo(1L << 42 | 9L << 27 | 2L << 16 | 4);
+        assertThat(all.narrowedTo(List.of()).isVacant()).isTrue();
+        assertThat(all.has(SegmentLayout.pointer(4, 64))).isFalse();
+        assertThat(all.with(range(5000, 0, 1, 5), 0).has(SegmentLayout.pointer(5000, 64))).isTrue();
+    }
+
+    @Test
     void onlyAdjacentRangesThatFitAreJoined() {
         assertThat(range(1, 0, 64, 7).joinedWith(range(1, 64, 2, 7))).isEqualTo(range(1, 0, 66, 7));
         assertThat(range(1, 0, 64, 7).joinedWith(range(1, 65, 2, 7))).isNull();
         assertThat(range(1, 0, 64, 7).joinedWith(range(2, 64, 2, 7))).isNull();
+        assertThat(range(1, 0, 64, 7).joinedWith(range(1, 64, 2, 8))).isNull();
         assertThat(range(1, 0, 1024, 7).joinedWith(range(1, 1024, 1, 7))).isNull();
     }
 }

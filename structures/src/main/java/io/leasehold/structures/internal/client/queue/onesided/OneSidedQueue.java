@@ -78,14 +78,8 @@ public final class OneSidedQueue<E> implements QueuePath<E> {
     public void giveBack(List<Taken<E>> elements, AtomicInteger published) {
         List<Taken<E>> left = elements.subList(published.get(), elements.size());
         List<ReturnedRange> ranges = new ArrayList<>();
-        Outgoing.Returns returns = (segment, position, count) -> {
-            ReturnedRange range = ReturnedRange.of(segment, position, count, left.getFirst().origin().rank());
-            ReturnedRange joined = ranges.isEmpty() ? null : ranges.getLast().joinedWith(range);
-            if (joined != null) {
-                ranges.removeLast();
-            }
-            ranges.add(joined != null ? joined : range);
-        };
+        Outgoing.Returns returns = (segment, position, count) ->
+                ReturnedRange.of(segment, position, count, left.getFirst().origin().rank()).appendTo(ranges);
         try {
             boolean _ = put(new Outgoing<>(segments.memory, new RunBlocks<>(Codec.BYTES, state.shape().codecId()), state.upgrade(),
                     left.stream().map(element -> element.encoding(blocks.codec())).toList(), returns), published);

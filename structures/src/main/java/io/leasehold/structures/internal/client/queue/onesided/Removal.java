@@ -35,13 +35,13 @@ final class Removal {
         this.place = place;
         this.budget = budget;
         layout = segments.layout;
-        mark = newMark();
+        mark = newMark(place.hold());
         taken = QueueSlot.hold(QueueSlot.TAKEN, 1, segments.nextTag());
         hold = place.hold();
     }
 
-    private long newMark() {
-        return QueueSlot.hold(QueueSlot.MARKED, 1, segments.nextTag());
+    private long newMark(long replaced) {
+        return QueueSlot.markOver(replaced, segments.nextTag());
     }
 
     /// @return whether this call removed the element
@@ -105,7 +105,7 @@ final class Removal {
                     return position == place.position();
                 }
                 if (position < page.end) {
-                    if (swap(access, segment, position, page.hold(position), newMark()) == page.hold(position)) {
+                    if (swap(access, segment, position, page.hold(position), newMark(page.hold(position))) == page.hold(position)) {
                         return true;
                     }
                     budget.lostRace();
