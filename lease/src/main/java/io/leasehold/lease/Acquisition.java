@@ -63,7 +63,8 @@ final class Acquisition {
     /// @param allocation the id of the heap or named memory in which the node must find the ranges, if any
     static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
         if (!requests.isEmpty()) {
-            try (Hold hold = nodes.at(requests.getFirst().address().node()).resumable().hold()) {
+            LeaseRequest first = requests.getFirst();
+            try (Hold hold = nodes.atFor(first.address().node(), first.patience()).resumable().hold()) {
                 if (togetherUntil(hold.core(), requests, 0) == requests.size()) {
                     return of(hold.core(), requests, wholeChunk, allocation).perform();
                 }
@@ -72,7 +73,7 @@ final class Acquisition {
         List<Hold> holds = new ArrayList<>();
         try {
             return all(node -> {
-                holds.add(nodes.at(node).resumable().hold());
+                holds.add(nodes.atFor(node, requests.getFirst().patience()).resumable().hold());
                 return holds.getLast().core();
             }, requests, wholeChunk, allocation);
         } finally {
@@ -261,7 +262,7 @@ final class Acquisition {
     }
 
     private static long timeout(SessionCore core, LeaseRequest request) {
-        return core.requestTimeoutNanos() + SystemClock.nanosOf(request.patience());
+        return core.overrunNanos(request.patience()) + SystemClock.nanosOf(request.patience());
     }
 
     /// Waits for the leases, and adds them to `leases` in the order of the requests: all, or none if this throws.

@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.time.StatedTime;
 import java.time.Duration;
 import java.util.Set;
 
@@ -50,10 +51,11 @@ public record LeaseRequest(RemoteAddress address, long lengthBytes, Set<AccessRi
             Duration term) {
         Duration life = Duration.ofSeconds(60);
         return new LeaseRequest(address, lengthBytes, rights, mode, term, term.compareTo(life) > 0 ? term : life,
-                Duration.ofSeconds(1), false);
+                StatedTime.UNSTATED, false);
     }
 
-    /// The same with another patience.
+    /// The same with another patience. If the node does not respond, the acquisition fails a *grace* after that time: a second, and 16
+    /// round trips. The session relinquishes a later grant. Without a stated patience, the node has the request timeout to respond.
     public LeaseRequest withPatience(Duration time) {
         return new LeaseRequest(address, lengthBytes, rights, mode, term, maxLife, time, autoExtend);
     }

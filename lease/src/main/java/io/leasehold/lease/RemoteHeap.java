@@ -22,6 +22,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import java.time.Duration;
@@ -302,7 +303,7 @@ public final class RemoteHeap {
     /// @throws AccessDeniedException if the kind of the chunk does not allow `rights`
     public Lease leaseChunk(RemoteAddress address, Set<AccessRight> rights, Duration term, Duration maxLife) {
         LeaseRequest request = new LeaseRequest(address, 1, rights, LeaseMode.UNCHECKED, term, maxLife, Duration.ZERO, true);
-        return acquireAll(List.of(request), true).getFirst();
+        return StatedTime.own(() -> acquireAll(List.of(request), true)).getFirst();
     }
 
     /// As [Session#acquire(LeaseRequest)], for a range of this heap.
@@ -349,7 +350,7 @@ public final class RemoteHeap {
     /// a session that was idle.
     ///
     /// The node polls the words, so it misses a change that is undone within a few milliseconds. Cancelling the future withdraws the wait.
-    /// The future fails as that of a [Caller#query] does, and at the latest one request timeout after `timeout`.
+    /// The future fails as that of a [Caller#query] does, and at the latest about a second after `timeout`.
     ///
     /// @param expected 1 to 8 aligned 8-byte words of the root or of chunks, with their values in native byte order
     /// @return true as soon as a word differs or no longer lies in the heap, and false after `timeout`
@@ -369,7 +370,7 @@ public final class RemoteHeap {
         long timeoutNanos = SystemClock.nanosOf(timeout);
         byte[] request = new AwaitChange(timeoutNanos, words).encode();
         CompletableFuture<byte[]> call = core.resumable().holding(session -> session.caller(identity.id()).orElseThrow()
-                .query(AwaitChange.PROVIDER, request, Duration.ofNanos(timeoutNanos).plusNanos(core.requestTimeoutNanos())));
+                .query(AwaitChange.PROVIDER, request, Duration.ofNanos(timeoutNanos).plusNanos(core.overrunNanos(timeout))));
         // A dependent stage would neither pass a cancellation back to the call, nor fail with the bare exception.
         CompletableFuture<Boolean> changed = new CompletableFuture<>();
         changed.whenComplete((_, _) -> call.cancel(false));

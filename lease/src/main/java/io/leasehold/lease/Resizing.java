@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -28,7 +29,7 @@ final class Resizing {
         while (true) {
             NamedMemory old = part.open(name);
             // Nobody else writes while it is copied, and whoever held it finds its lease ended afterwards.
-            try (Lease from = part.acquire(old, exclusive(old, left))) {
+            try (Lease from = acquireExclusive(old, left)) {
                 return copy(old, bytes, from);
             } catch (NoSuchNameException e) {
                 // Somebody else was faster.
@@ -40,16 +41,16 @@ final class Resizing {
         }
     }
 
-    private static LeaseRequest exclusive(NamedMemory memory, Duration patience) {
-        return LeaseRequest.write(memory.address(), memory.lengthBytes(), TERM).withPatience(patience)
-                .withMaxLife(Duration.ofHours(1)).autoExtended();
+    private Lease acquireExclusive(NamedMemory memory, Duration patience) {
+        return StatedTime.own(() -> part.acquire(memory, LeaseRequest.write(memory.address(), memory.lengthBytes(), TERM)
+                .withPatience(patience).withMaxLife(Duration.ofHours(1)).autoExtended()));
     }
 
     private NamedMemory copy(NamedMemory old, long bytes, Lease from) {
         String unfinished = old.name() + "~" + Long.toHexString(ids.get().getMostSignificantBits());
         NamedMemory fresh = part.openOrCreate(unfinished, bytes);
         boolean isFinished = false;
-        try (Lease to = part.acquire(fresh, exclusive(fresh, Duration.ZERO))) {
+        try (Lease to = acquireExclusive(fresh, Duration.ZERO)) {
             copy(from, to, Math.min(old.lengthBytes(), bytes));
             new NodeNames(part.core()).replace(unfinished, old.name(), from);
             isFinished = true;

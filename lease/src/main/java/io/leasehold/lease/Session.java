@@ -410,7 +410,7 @@ public final class Session implements AutoCloseable {
         if (request.address().node() != identity.node() || start < 0 || request.lengthBytes() > memory.lengthBytes() - start) {
             throw new OutOfBoundsException(request.lengthBytes() + " bytes at " + request.address() + " lie outside " + memory);
         }
-        return new NodeNames(nodes.at(identity.node())).acquire(identity, List.of(request), false).getFirst();
+        return new NodeNames(nodes.atFor(identity.node(), request.patience())).acquire(identity, List.of(request), false).getFirst();
     }
 
     /// The way to call the node's providers on `memory`, or empty if the node does not offer calls. This does not ask the node.
@@ -442,7 +442,7 @@ public final class Session implements AutoCloseable {
     }
 
     private SessionCore core(LeaseRequest request) {
-        return nodes.at(request.address().node());
+        return nodes.atFor(request.address().node(), request.patience());
     }
 
     /// Acquires a shared lease to read.

@@ -13,6 +13,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.time.StatedTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -54,14 +55,14 @@ record SessionMemory(SessionCore core) {
     Lease allocateLeased(LeasedAllocation wanted) {
         LeaseRequest request = wanted.leaseAt(core.address(0));
         if (core.offers(Feature.ALLOCATION)) {
-            Lease lease = Acquisition.allocate(core, wanted.hint(), request);
+            Lease lease = StatedTime.own(() -> Acquisition.allocate(core, wanted.hint(), request));
             core.blocks().put(lease.address().offset(), new Block(request.lengthBytes(), wanted.hint()));
             return lease;
         }
         // No other session can lease the memory in between, so two requests mean the same.
         RemoteAddress address = allocate(request.lengthBytes(), wanted.hint());
         try {
-            return Acquisition.one(core, wanted.leaseAt(address));
+            return StatedTime.own(() -> Acquisition.one(core, wanted.leaseAt(address)));
         } catch (RuntimeException e) {
             discard(address);
             throw e;

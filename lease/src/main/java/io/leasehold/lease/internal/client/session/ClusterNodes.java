@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -204,6 +205,17 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     @Override
     public SessionCore at(int node) {
         return life(node).first().resumable().resumed();
+    }
+
+    @Override
+    public void connectWithin(int node, long timeoutNanos) {
+        SessionLife known = node < 0 || node >= NODES_MAX ? null : lives.get(node);
+        if (known != null) {
+            known.resumeWithin(timeoutNanos);
+        } else {
+            SessionLife.awaitConnection(CompletableFuture.supplyAsync(() -> life(node), Threads.waiter("leasehold-connect")::start), node,
+                    Duration.ofNanos(timeoutNanos).plusNanos(any().life().graceNanos()));
+        }
     }
 
     /// The sessions at a node, of which this connects the first if there is none.

@@ -28,6 +28,11 @@ final class ClusterSuccessor implements SessionNodes {
     }
 
     @Override
+    public void connectWithin(int node, long timeoutNanos) {
+        origin.connectWithin(node, timeoutNanos);
+    }
+
+    @Override
     public SessionCore only(String operation) {
         return origin.only(operation);
     }

@@ -18,6 +18,11 @@ public record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     }
 
     @Override
+    public void connectWithin(int node, long timeoutNanos) {
+        core.life().resumeWithin(timeoutNanos);
+    }
+
+    @Override
     public SessionCore only(String operation) {
         return core.resumable().current();
     }

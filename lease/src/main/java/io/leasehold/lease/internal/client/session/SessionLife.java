@@ -296,17 +296,29 @@ public final class SessionLife {
     /// As [#awaitOpen], but it waits for an idle session to connect only up to the grace beyond `timeoutNanos`.
     SessionCore successor(long timeoutNanos) {
         long startNanos = SystemClock.NANOS.getAsLong();
-        resume(current(), resumed -> {
-            try {
-                Uninterruptibles.getUninterruptibly(resumed,
-                        Duration.ofNanos(timeoutNanos).plusNanos(graceNanos() - (SystemClock.NANOS.getAsLong() - startNanos)));
-            } catch (ExecutionException _) {
-                Threads.await(resumed);
-            } catch (TimeoutException e) {
-                throw NodeUnavailableException.of("node " + first().node() + " is not connected, and the client keeps trying", e);
-            }
-        });
+        resumeWithin(timeoutNanos);
         return awaitOpen(timeoutNanos - (SystemClock.NANOS.getAsLong() - startNanos));
+    }
+
+    /// Connects the latest session if it is idle, and waits for that up to the grace beyond `timeoutNanos`.
+    void resumeWithin(long timeoutNanos) {
+        SessionCore core = current();
+        if (core.state().isIdle()) {
+            long startNanos = SystemClock.NANOS.getAsLong();
+            resume(core, resumed -> awaitConnection(resumed, core.node(),
+                    Duration.ofNanos(timeoutNanos).plusNanos(graceNanos() - (SystemClock.NANOS.getAsLong() - startNanos))));
+        }
+    }
+
+    /// Waits for a job that connects to `node`, and that goes on after `timeout`.
+    static void awaitConnection(CompletableFuture<?> job, int node, Duration timeout) {
+        try {
+            Uninterruptibles.getUninterruptibly(job, timeout);
+        } catch (ExecutionException _) {
+            Threads.await(job);
+        } catch (TimeoutException e) {
+            throw NodeUnavailableException.of("node " + node + " is not connected, and the client keeps trying", e);
+        }
     }
 
     /// Returns an open session, and keeps the interrupt status.

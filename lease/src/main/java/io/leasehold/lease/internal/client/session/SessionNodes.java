@@ -2,6 +2,9 @@ package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.time.StatedTime;
+import io.leasehold.lease.internal.time.SystemClock;
+import java.time.Duration;
 import java.util.List;
 
 /// The nodes that a session is connected to.
@@ -11,6 +14,17 @@ public sealed interface SessionNodes extends AutoCloseable permits OneNode, Clus
     /// @throws NodeUnavailableException if it cannot be reached
     /// @throws IllegalArgumentException if the session is not meant to reach it
     SessionCore at(int node);
+
+    /// As [#at], for a wait of `time`. If the program has [stated][StatedTime] that, it also bounds the wait for a connection.
+    default SessionCore atFor(int node, Duration time) {
+        if (StatedTime.isStated(time)) {
+            connectWithin(node, SystemClock.nanosOf(time));
+        }
+        return at(node);
+    }
+
+    /// Connects to a node that is new or was left as idle, and waits for that up to the grace beyond `timeoutNanos`.
+    void connectWithin(int node, long timeoutNanos);
 
     /// The only node. Its session may be idle, so a caller that needs the connection [holds][ResumableSession#hold()] it.
     ///

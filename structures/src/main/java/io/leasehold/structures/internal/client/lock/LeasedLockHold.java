@@ -15,6 +15,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Workers;
@@ -65,8 +66,9 @@ public final class LeasedLockHold implements Hold {
 
         Lease lease(int cell, Duration wait) {
             NamedMemory memory = lock.get();
-            return session.acquire(memory, LeaseRequest.write(memory.address().plus((long) cell * LockCells.CELL_BYTES),
-                    LockCells.CELL_BYTES, termWithin(life)).withMaxLife(life).withPatience(wait).autoExtended());
+            LeaseRequest request = LeaseRequest.write(memory.address().plus((long) cell * LockCells.CELL_BYTES), LockCells.CELL_BYTES,
+                    termWithin(life)).withMaxLife(life).withPatience(wait).autoExtended();
+            return StatedTime.own(() -> session.acquire(memory, request));
         }
     }
 

@@ -9,6 +9,7 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.client.memory.ChunkLeases.Held;
 import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
@@ -384,7 +385,7 @@ final class BlockLeases {
     private List<Lease> acquireAll(List<LeaseRequest> requests) {
         for (int tries = 1;; tries++) {
             try {
-                return heap.acquireAll(requests);
+                return StatedTime.own(() -> heap.acquireAll(requests));
             } catch (CapacityException e) {
                 if (tries == CAPACITY_TRIES) {
                     throw e;

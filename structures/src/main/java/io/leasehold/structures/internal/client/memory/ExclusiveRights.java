@@ -11,6 +11,7 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -58,7 +59,8 @@ final class ExclusiveRights {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
                     terms.get().exclusiveTerm(), terms.get().exclusiveLife(), deadline.remaining(), true);
             boolean isRetry = hasLost.getAndSet(false);
-            return new LeasedExclusive(heap.acquire(request), session.batch(), address, turn, () -> noteLoss(isRetry));
+            return new LeasedExclusive(StatedTime.own(() -> heap.acquire(request)), session.batch(), address, turn,
+                    () -> noteLoss(isRetry));
         } catch (OutOfBoundsException e) {
             turn.release();
             throw new StaleAccess("the node has taken the range's chunk back", e);

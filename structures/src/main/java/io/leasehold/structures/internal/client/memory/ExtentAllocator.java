@@ -13,6 +13,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -284,9 +285,10 @@ final class ExtentAllocator {
         long asked = clock.getAsLong();
         LeaseTerms wanted = terms.get();
         Duration life = wanted.blockLife();
-        List<Lease> leases = heap.acquireAll(extents.stream().map(extent -> new LeaseRequest(extent.address(), extent.lengthBytes(),
+        List<LeaseRequest> requests = extents.stream().map(extent -> new LeaseRequest(extent.address(), extent.lengthBytes(),
                 Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE, wanted.term(), life, wanted.term().multipliedBy(3),
-                true)).toList());
+                true)).toList();
+        List<Lease> leases = StatedTime.own(() -> heap.acquireAll(requests));
         List<Writable> writable = new ArrayList<>(leases.size());
         for (Lease lease : leases) {
             long start = lease.address().offset();

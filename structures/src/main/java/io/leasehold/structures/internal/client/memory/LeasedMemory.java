@@ -17,6 +17,7 @@ import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
@@ -266,8 +267,8 @@ public final class LeasedMemory implements HeapMemory {
         if (!heap.canAwaitChange() || !isConnected()) {
             return null;
         }
-        return heap.awaitChange(words.entrySet().stream().collect(Collectors.toMap(word -> unpack(word.getKey()), Map.Entry::getValue)),
-                timeout);
+        return StatedTime.own(() -> heap.awaitChange(
+                words.entrySet().stream().collect(Collectors.toMap(word -> unpack(word.getKey()), Map.Entry::getValue)), timeout));
     }
 
     /// Forgets a lease that turned out to have ended.
