@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.reflect.ClassPath;
+import io.leasehold.lease.Cluster;
+import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.call.Caller;
@@ -27,8 +32,10 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.RemoteWorkQueue;
+import io.leasehold.testkit.Await;
 import io.leasehold.testkit.simulation.SimulatedDevice;
 import io.leasehold.testkit.simulation.SimulatedProcess;
 import io.leasehold.testkit.simulation.Simulation;
@@ -45,8 +52,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -64,6 +73,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class TimedCallsContractTest {
     private static final Duration TIME = Duration.ofMillis(200);
     private static final Duration GRACE = Duration.ofSeconds(1);
+    /// A handle's timeout that a test waits for. It outlasts the grace.
+    private static final Duration SHORT = Duration.ofSeconds(4);
     /// For the round trips of the grace, and for the period of the timer that ends asynchronous operations.
     private static final Duration SLACK = Duration.ofMillis(300);
     private static final SessionOptions PATIENT =
@@ -225,7 +236,7 @@ final class TimedCallsContractTest {
         List<Running> all = on(user, () -> {
             SessionOptions options = SessionOptions.defaults();
             Leasehold client = Leasehold.on(Session.connect(device, node.address(), options.withTimeouts(HOUR, HOUR)));
-            Session raw = Session.connect(device, node.address(), options.withTimeouts(GRACE, GRACE));
+            Session raw = Session.connect(device, node.address(), options.withTimeouts(HOUR, HOUR));
             return prepare(List.of(row), client, raw, path);
         });
         server.stop();
@@ -326,6 +337,205 @@ final class TimedCallsContractTest {
             assertThat(taken).containsExactly(1, 2, 3);
             assertThat(received).map(Job::value).containsExactly(4);
             cluster.network().partition((_, _) -> true, false);
+        }
+    }
+
+    /// The nodes are reached through relays, and their sessions outlast a pause.
+    private static Leasehold connectToThree(TestCluster cluster) throws IOException {
+        for (int node : cluster.all()) {
+            Relay _ = cluster.node(node).advertiseRelay();
+        }
+        cluster.options(TimedCallsContractTest::outlasting).startAll().awaitFormed();
+        return cluster.connect(PATIENT);
+    }
+
+    private static RemoteQueue<Integer> onThree(Leasehold client, String name, Duration timeout, Integer... elements) {
+        RemoteQueue<Integer> queue = client.queue(name, Codec.INT).timeout(timeout).replicas(3).open();
+        queue.addAll(List.of(elements));
+        return queue;
+    }
+
+    /// No call can tell a pause of all members from a long election.
+    @Test
+    void duringAFailOverOnlyAnOfferInFlightFails_whetherItBlocksOrNot(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(directory, 3)) {
+            Leasehold client = connectToThree(cluster);
+            RemoteQueue<Integer> blocking = onThree(client, "blocking", HOUR, 1);
+            RemoteQueue<Integer> async = onThree(client, "async", HOUR, 1);
+            RemoteQueue<Integer> polled = onThree(client, "polled", HOUR, 1);
+            cluster.nodes().forEach(node -> node.pause());
+            try {
+                CompletableFuture<Boolean> inFlight = async.async().offer(2, TIME);
+                CompletableFuture<Integer> taking = polled.async().poll(TIME);
+                assertThatThrownBy(() -> blocking.offer(2, 0, TimeUnit.SECONDS)).isInstanceOf(OutcomeUnknownException.class);
+                assertThatThrownBy(inFlight::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+                assertThat(taking.join()).isNull();
+
+                CompletableFuture<Boolean> behind = async.async().offer(3, TIME);
+                assertThat(blocking.offer(3, 0, TimeUnit.SECONDS)).isFalse();
+                assertThat(behind.join()).isFalse();
+            } finally {
+                cluster.nodes().forEach(node -> node.heal());
+            }
+            blocking.put(4);
+            assertThat(async.async().put(4).join()).isTrue();
+            assertThat(List.copyOf(blocking)).containsExactly(1, 2, 4);
+            assertThat(List.copyOf(async)).containsExactly(1, 2, 4);
+            assertThat(polled.async().take().join()).isOne();
+        }
+    }
+
+    @Test
+    void closeReportsAnElementThatWasTakenForAConsumerWhichGotNothing(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(directory, 3)) {
+            Leasehold client = connectToThree(cluster);
+            Leasehold closed = cluster.connect(PATIENT);
+            Stream.of("closed", "told", "async").forEach(name -> onThree(client, name, HOUR, 1).close());
+            RemoteQueue<Integer> ofHandle = warm(client, "closed");
+            RemoteQueue<Integer> told = warm(client, "told");
+            RemoteQueue<Integer> ofClient = warm(closed, "async");
+            RemoteQueue<Integer> late = onThree(client, "late", HOUR, 1);
+            cluster.nodes().forEach(node -> node.pause());
+            try {
+                assertThat(Stream.of(inBackground(() -> ofHandle.poll(0, TimeUnit.SECONDS)), told.async().poll(TIME),
+                        ofClient.async().poll(TIME), inBackground(() -> late.poll(0, TimeUnit.SECONDS))).toList())
+                        .map(CompletableFuture::join).containsOnlyNulls();
+
+                CompletableFuture<?> closing = inBackground(() -> catchThrowable(closed::close));
+                assertThatThrownBy(ofHandle::close).isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("are lost");
+                Await.until(TestCluster.LONG, "a later consumer is told",
+                        () -> catchThrowable(() -> told.poll(0, TimeUnit.SECONDS)) instanceof OutcomeUnknownException doubt
+                                && doubt.getMessage().contains("earlier caller"));
+                Await.until(TestCluster.LONG, "the client has closed its handle", () -> catchThrowable(ofClient::iterator) != null);
+                cluster.nodes().forEach(node -> node.heal());
+                assertThat((Throwable) closing.join()).isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("are lost");
+            } finally {
+                cluster.nodes().forEach(node -> node.heal());
+            }
+            late.close();
+            assertThat(List.copyOf(client.queue("late", Codec.INT).timeout(HOUR).open())).containsExactly(1);
+        }
+    }
+
+    /// A handle with a short timeout, whose next request is sent without any before it.
+    private static RemoteQueue<Integer> warm(Leasehold client, String name) {
+        return Replicas.poll(() -> {
+            RemoteQueue<Integer> queue = client.queue(name, Codec.INT).timeout(SHORT).open();
+            assertThat(queue.size()).isOne();
+            return queue;
+        }, LeaseException::isRetryable, "the queue is open", _ -> true);
+    }
+
+    private static <T> CompletableFuture<T> inBackground(Callable<T> call) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Thread.ofPlatform().daemon().start(() -> {
+            try {
+                result.complete(call.call());
+            } catch (Exception | AssertionError e) {
+                result.completeExceptionally(e);
+            }
+        });
+        return result;
+    }
+
+    @Test
+    void aLoopOfTimedCallsLearnsThatTheMajorityIsGone(@TempDir Path directory) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(directory, 3)) {
+            Leasehold client = connectToThree(cluster);
+            RemoteQueue<Integer> _ = onThree(client, "queue", HOUR, 1);
+            assertThat(client.lockBuilder("first").timeout(HOUR).open().tryLock(1, TimeUnit.HOURS)).isTrue();
+            RemoteLock lock = client.lockBuilder("lock").timeout(SHORT).open();
+            RemoteQueue<Integer> polled = warm(client, "queue");
+            RemoteQueue<Integer> offered = warm(client, "queue");
+            RemoteQueue<Integer> async = warm(client, "queue");
+            cluster.node(1).kill();
+            cluster.node(2).kill();
+
+            List<Callable<Boolean>> calls = List.of(() -> lock.tryLock(0, TimeUnit.SECONDS), () -> polled.poll(0, TimeUnit.SECONDS) != null,
+                    () -> offered.offer(2, 0, TimeUnit.SECONDS), () -> async.async().poll(Duration.ZERO).join() != null);
+            for (CompletableFuture<Boolean> loop : calls.stream().map(call -> inBackground(() -> untilUnavailable(call))).toList()) {
+                assertThat(loop.join()).isTrue();
+            }
+        }
+    }
+
+    /// The old leader may have logged a first request.
+    private static boolean untilUnavailable(Callable<Boolean> call) {
+        return Await.holdsWithin(TestCluster.LONG, () -> {
+            Throwable failure = catchThrowable(() -> assertThat(call.call()).isFalse());
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+            assertThat(cause == null || cause instanceof LeaseException).as("%s", cause).isTrue();
+            return cause instanceof NodeUnavailableException;
+        });
+    }
+
+    @Test
+    void aWaitForRoomEndsAtAHungNode_andByTheTimeOfATimedOffer() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1).memory(256 << 20).options(TimedCallsContractTest::outlasting)) {
+            Relay relay = cluster.node(0).advertiseRelay();
+            RemoteQueue<byte[]> patient = cluster.startAll().connect(PATIENT).queue("patient", Codec.BYTES).timeout(HOUR).open();
+            RemoteQueue<byte[]> hasty = cluster.connect(PATIENT.withTimeouts(SHORT, SHORT)).queue("hasty", Codec.BYTES).timeout(SHORT)
+                    .open();
+            hasty.add(new byte[1]);
+            byte[] window = new byte[4 << 20];
+            relay.hold();
+            try {
+                CompletableFuture<Boolean> _ = patient.async().offer(window);
+                assertThatThrownBy(patient.async().waitingForRoom().offer(window, TIME)::join)
+                        .hasCauseInstanceOf(RejectedExecutionException.class);
+
+                CompletableFuture<Boolean> first = hasty.async().offer(window);
+                CompletableFuture<Boolean> _ = hasty.async().waitingForRoom().offer(new byte[1]).exceptionally(_ -> false);
+                assertThatThrownBy(first::join).hasCauseInstanceOf(LeaseException.class);
+                Throwable _ = catchThrowable(hasty::close);
+            } finally {
+                relay.restore();
+            }
+        }
+    }
+
+    @Test
+    void anIdleSessionConnectsForNoLongerThanAStatedTime() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1)) {
+            Relay relay = cluster.node(0).advertiseRelay();
+            cluster.startAll();
+            try (Cluster nodes = Cluster.parse(relay.address(), PATIENT)) {
+                nodes.setIdleTimeout(Duration.ofMillis(10));
+                try (Session session = Session.connect(nodes, PATIENT)) {
+                    Session part = session.on(0);
+                    NamedMemory memory = part.openOrCreate("memory", 8);
+                    LeaseRequest request = LeaseRequest.write(memory.address(), 8, GRACE).withPatience(TIME);
+                    Await.until(TestCluster.LONG, "it is idle", () -> cluster.node(0).embedded().report().inUse().sessions() == 0);
+                    relay.hold();
+                    try {
+                        assertThatThrownBy(() -> part.successor(TIME)).isInstanceOf(NodeUnavailableException.class);
+                        assertThatThrownBy(() -> part.acquire(request)).isInstanceOf(NodeUnavailableException.class);
+                        assertThatThrownBy(() -> part.acquire(memory, request)).isInstanceOf(NodeUnavailableException.class);
+                    } finally {
+                        relay.restore();
+                    }
+                }
+            }
+        }
+    }
+
+    /// The stated patience is as long and begins later, so its failure shows that the other has outlasted its grace.
+    @Test
+    void aLeaseWithoutAStatedPatienceOutwaitsAHungNode() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1).options(TimedCallsContractTest::outlasting)) {
+            Relay relay = cluster.node(0).advertiseRelay();
+            Session session = cluster.startAll().connect(PATIENT).session();
+            LeaseRequest request = LeaseRequest.read(session.openOrCreate("memory", 8).address(), 8, Duration.ofSeconds(50));
+            session.acquire(request).close();
+            relay.hold();
+            CompletableFuture<Lease> unstated = session.acquireAsync(request);
+            try {
+                assertThatThrownBy(session.acquireAsync(request.withPatience(Duration.ofSeconds(1)))::join)
+                        .hasCauseInstanceOf(NodeUnavailableException.class);
+            } finally {
+                relay.restore();
+            }
+            unstated.join().close();
         }
     }
 

@@ -41,7 +41,7 @@ final class TimedMethods {
 
     /// Where a row opens its structure, under a name of its own.
     ///
-    /// @param raw a session whose request timeout is the grace of its leases
+    /// @param raw a session of its own
     record Site(Leasehold client, Session raw, AccessPath path, String name, Duration time) {
     }
 

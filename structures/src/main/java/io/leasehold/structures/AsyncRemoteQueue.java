@@ -51,7 +51,8 @@ public final class AsyncRemoteQueue<E> {
         this.waits = waits;
     }
 
-    /// See [AsyncRemoteHashMap#waitingForRoom()]. That room is the handle's, and not the queue's.
+    /// See [AsyncRemoteHashMap#waitingForRoom()]. That room is the handle's, and not the queue's. An operation that takes a time waits for
+    /// it at most half a grace longer, and then fails with [java.util.concurrent.RejectedExecutionException].
     public AsyncRemoteQueue<E> waitingForRoom() {
         return new AsyncRemoteQueue<>(queue, pipeline, work, true, graceNanos);
     }
@@ -94,7 +95,8 @@ public final class AsyncRemoteQueue<E> {
 
     /// As [RemoteQueue#poll(long, java.util.concurrent.TimeUnit)].
     public CompletableFuture<@Nullable E> poll(Duration timeout) {
-        return pipeline.poll(Durations.nanos(timeout), graceNanos.getAsLong(), waits);
+        long nanos = Durations.nanos(timeout);
+        return AcceptedWork.<@Nullable E>issuing(() -> pipeline.poll(nanos, graceNanos.getAsLong(), waits));
     }
 
     /// As [RemoteQueue#drainTo(Collection, int)], to a list.

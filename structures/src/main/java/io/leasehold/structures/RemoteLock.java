@@ -21,6 +21,7 @@ import io.leasehold.structures.internal.client.lock.WaitLimit;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.FailOver;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -63,8 +64,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The lock is not strictly fair. A method waits for an unreachable node or majority until the [timeout][LockBuilder#timeout], and throws
 /// [NodeUnavailableException]. [#tryLock(long, TimeUnit)] does so at the latest a *grace* after its own time: a second, plus 16 round trips
-/// to the node. Among several members it then returns `false` instead, since they may only be electing a leader. An interrupt ends it, and
-/// [#lockInterruptibly], within the grace too. The client releases a lock that is granted later.
+/// to the node. Among several members it then returns `false` instead, since they may only be electing a leader, until the handle's calls
+/// have found none for its timeout. An interrupt ends it, and [#lockInterruptibly], within the grace too. The client releases a lock that
+/// is granted later.
 ///
 /// Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each time.
 public final class RemoteLock implements Lock, RemoteStructure {
@@ -99,7 +101,8 @@ public final class RemoteLock implements Lock, RemoteStructure {
         this.outageLimit = outageLimit;
         this.isShared = isShared;
         this.endsWithThread = endsWithThread;
-        calls = new TimedCalls("acquiring lock '" + name + "'", Threads.waiter("leasehold-lock-attempt"), clock, opener::graceNanos);
+        calls = new TimedCalls("acquiring lock '" + name + "'", Threads.waiter("leasehold-lock-attempt"),
+                new FailOver(clock, outageLimit.length()), opener::graceNanos);
     }
 
     /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
@@ -212,7 +215,8 @@ public final class RemoteLock implements Lock, RemoteStructure {
         Optional<? extends Hold> attemptOnWorker() {
             // A wait for a node then ends just before the caller leaves, and reports its cause.
             Duration most = Duration.ofNanos(Math.max(0, call.leftNanos())).plusNanos(call.graceNanos() - 2 * TimedCalls.SLICE_NANOS);
-            return call.attempt(this::beginIfFree, () -> TimeLimit.cutTo(most, this::attempt), late -> late.ifPresent(Hold::end));
+            return call.attempt(this::beginIfFree, () -> TimeLimit.cutTo(most, this::attempt), late -> late.ifPresent(Hold::end),
+                    Optional::empty);
         }
 
         private Optional<? extends Hold> attempt() {

@@ -23,6 +23,7 @@ import io.leasehold.structures.internal.format.queue.QueueRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.FailOver;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -84,8 +85,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// *Timed calls* end by their time plus a *grace*, also if the node hangs: a second, and 16 round trips to the node. They then throw
 /// [OutcomeUnknownException] if a request to put or take is in flight, and else [io.leasehold.lease.NodeUnavailableException]. An element
-/// that arrives later goes back to the head of the queue. During a fail-over, a consumer instead gets no element. The codec may run on a
-/// thread of the library.
+/// that arrives later goes back to the head of the queue. During a fail-over, a consumer instead gets no element, and an `offer` with no
+/// request in flight returns `false`, until calls have found no leader for the timeout. The codec may run on a thread of the library.
 ///
 /// *Interruption* ends a call within the grace. If the element has arrived by then, it is returned and the thread stays interrupted. The
 /// thread also stays so if the call ends in doubt.
@@ -124,15 +125,16 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
         producers = store.producers();
         // Without a session there is no node to wait for.
         Threads.Starter workers = consumers.waiters() == null ? Runnable::run : Threads.task("leasehold-attempt");
-        takes = new TimedCalls("taking from queue '" + name + "'", workers, consumers.clock(), graceNanos);
-        puts = new TimedCalls("putting into queue '" + name + "'", workers, producers.clock(), graceNanos);
+        FailOver failOver = new FailOver(consumers.clock(), limit.length());
+        takes = new TimedCalls("taking from queue '" + name + "'", workers, failOver, graceNanos);
+        puts = new TimedCalls("putting into queue '" + name + "'", workers, failOver, graceNanos);
         undelivered = new Undelivered<>(name, store, codec);
         returned = undelivered.elements();
         search = new QueueSearch<>(store, returned, codec);
         work = new AcceptedWork("queue '" + name + "'", limit, store.pacing(), HeapShare.OF_PROCESS);
         async = Suppliers.memoize(() -> new AsyncRemoteQueue<>(this, new QueuePipeline<>(work,
-                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true))), work, false,
-                graceNanos));
+                new QueuePipeline.Parts<>(store, codec, producers, consumers, undelivered, elements -> put(elements, true), puts, takes)),
+                work, false, graceNanos));
     }
 
     /// Opens the queue `name` as it is, or creates it with [QueueOptions#unbounded()] if there is none.
@@ -190,7 +192,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
     private boolean offerUntil(E element, long patienceNanos) throws InterruptedException {
         Objects.requireNonNull(element, "a queue takes no null");
         return await(producers, puts, patienceNanos, call -> call.attempt(() -> store.beginPut(element),
-                () -> put(List.of(element), waits(call)), _ -> { }) ? Boolean.TRUE : null) != null;
+                () -> put(List.of(element), waits(call)), _ -> { }, () -> false) ? Boolean.TRUE : null) != null;
     }
 
     /// Makes attempts until one gives a result, the time is over, or the thread is interrupted.
@@ -457,7 +459,7 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
             int wanted = Math.min(most - moved, shape.isAcknowledged() ? Integer.MAX_VALUE : DrainTarget.roomOf(target));
             try {
                 if (wanted == 0) {
-                    isEmpty = call == null ? store.isEmpty() : call.attempt(() -> null, store::isEmpty, _ -> { });
+                    isEmpty = call == null ? store.isEmpty() : call.attempt(() -> null, store::isEmpty, _ -> { }, () -> true);
                 } else if (call == null) {
                     taken.take(wanted, moved == 0);
                 } else {
@@ -645,24 +647,31 @@ public final class RemoteQueue<E> extends AbstractQueue<E> implements BlockingQu
 
     /// Ends this object's use of the queue: the session gives back the leases and unused blocks that it holds for it. The queue stays.
     ///
-    /// It waits up to the timeout for the asynchronous operations. Elements that this object took and has yet to give back get as long
-    /// again.
+    /// It waits up to the timeout for the asynchronous operations. The requests that timed calls have left in flight, and the elements that
+    /// this object has yet to give back, get as long again.
     ///
-    /// @throws OutcomeUnknownException with the number of the puts that were not finished, or with the elements that could not be given
-    ///     back; see [#undelivered(Throwable)]
+    /// @throws OutcomeUnknownException with the number of the puts that were not finished, or of the elements that may be lost; see
+    ///     [#undelivered(Throwable)]
     @Override
     public void close() {
         if (!isClosed) {
-            Closing.all(List.of(work::close, () -> {
-                RetryDeadline deadline = limit.startWhole(store.pacing(), "closing");
-                takes.awaitLeft(deadline.remaining());
-                undelivered.close(deadline);
-            }, () -> {
+            Closing.all(List.of(work::close, this::closeTimedCalls, () -> {
                 isClosed = true;
                 consumers.close();
                 producers.close();
                 share.close();
             }));
         }
+    }
+
+    private void closeTimedCalls() {
+        RetryDeadline deadline = limit.startWhole(store.pacing(), "closing");
+        takes.close(deadline.remaining());
+        Closing.all(List.of(() -> undelivered.close(deadline), () -> puts.close(deadline.remaining()), () -> {
+            // A claim lapses by itself.
+            if (!shape.isAcknowledged()) {
+                takes.requireNoLoss();
+            }
+        }));
     }
 }

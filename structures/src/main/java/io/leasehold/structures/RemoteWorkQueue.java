@@ -18,6 +18,7 @@ import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.FailOver;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.TimedCalls;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -56,6 +57,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     private final Blocking deadLetterConsumers;
     private final TimedCalls receipts;
     private final Pacing pacing;
+    private final Duration handleTimeout;
     private final Set<JobWorker> workers = ConcurrentHashMap.newKeySet();
 
     /// How many jobs were in each state at one moment. Immutable.
@@ -97,13 +99,14 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         }
     }
 
-    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, Pacing pacing, LongSupplier graceNanos) {
+    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, Pacing pacing, Duration timeout, LongSupplier graceNanos) {
+        handleTimeout = timeout;
         this.pacing = pacing;
         this.name = name;
         this.store = store;
         this.codec = codec;
-        receipts = new TimedCalls("receiving from work queue '" + name + "'", Threads.task("leasehold-attempt"), pacing.clock(),
-                graceNanos);
+        receipts = new TimedCalls("receiving from work queue '" + name + "'", Threads.task("leasehold-attempt"),
+                new FailOver(pacing.clock(), timeout), graceNanos);
         WorkStore opened = store.get();
         consumers = Blocking.parking(pacing.clock(), () -> opened.watch(false), Long.MAX_VALUE);
         deadLetterConsumers = Blocking.parking(pacing.clock(), () -> opened.watch(true), Long.MAX_VALUE);
@@ -341,6 +344,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     @Override
     public void close() {
         stopWorkers(List.of(this));
+        receipts.close(handleTimeout);
         store.close();
         consumers.close();
         deadLetterConsumers.close();

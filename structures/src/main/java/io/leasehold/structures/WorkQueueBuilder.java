@@ -95,6 +95,6 @@ public final class WorkQueueBuilder<E> {
     public RemoteWorkQueue<E> open() {
         WorkShape.Wanted wanted = new WorkShape.Wanted(codec.name(), capacity, visibilityMicros, maxDeliveries);
         return client.own(new RemoteWorkQueue<>(name, WorkQueueType.TYPE.open(opener, name, wanted, settings), codec,
-                opener.pacing(), opener::graceNanos));
+                opener.pacing(), settings.timeout().length(), opener::graceNanos));
     }
 }

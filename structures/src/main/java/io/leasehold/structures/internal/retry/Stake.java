@@ -1,6 +1,8 @@
 package io.leasehold.structures.internal.retry;
 
+import io.leasehold.lease.OutcomeUnknownException;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -15,11 +17,13 @@ public final class Stake {
     private static final int LEFT = 2;
 
     private final AtomicInteger state;
-    private volatile boolean mayAwaitElection;
+    private final FailOver failOver;
+    private final CompletableFuture<@Nullable OutcomeUnknownException> doubt = new CompletableFuture<>();
 
     /// @param isRaised whether a change has been sent already
-    public Stake(boolean isRaised) {
+    Stake(boolean isRaised, FailOver failOver) {
         state = new AtomicInteger(isRaised ? RAISED : 0);
+        this.failOver = failOver;
     }
 
     /// Runs the attempt on this thread.
@@ -41,14 +45,33 @@ public final class Stake {
         return (state.get() & RAISED) != 0;
     }
 
-    boolean mayAwaitElection() {
-        return mayAwaitElection;
+    /// Whether the attempt may be asking one replica after the other. Each raises the stake for a moment, so its caller should [#leave] a
+    /// little before it has to tell the outcome.
+    public boolean mayAwaitElection() {
+        return failOver.isPossible();
     }
 
-    /// Notes how many replicas the group has to which this thread's attempt goes.
-    public static void noteReplicas(IntSupplier count) {
-        if (CURRENT.isBound() && count.getAsInt() > 1) {
-            CURRENT.get().mayAwaitElection = true;
+    /// Notes that the attempt is over, and has given back what came too late.
+    public void end(@Nullable Throwable failure) {
+        doubt.complete(failure instanceof OutcomeUnknownException unknown ? unknown : null);
+    }
+
+    /// Completes at the [#end], with the failure if that leaves the effect in doubt.
+    CompletableFuture<@Nullable OutcomeUnknownException> whenEnded() {
+        return doubt;
+    }
+
+    /// Notes that this thread's attempt looks for the leader of a group with so many replicas.
+    public static void noteSearch(IntSupplier replicas) {
+        if (CURRENT.isBound()) {
+            CURRENT.get().failOver.noteSearch(replicas.getAsInt());
+        }
+    }
+
+    /// Notes that a leader has responded to this thread's attempt.
+    public static void noteLeader() {
+        if (CURRENT.isBound()) {
+            CURRENT.get().failOver.noteLeader();
         }
     }
 

@@ -1,11 +1,13 @@
 package io.leasehold.structures.internal.retry;
 
+import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// An attempt cannot be cut short: it may hold what other callers need, and only its end tells what it has taken. So it runs on a worker,
 /// and the caller leaves it there. The worker then gives back what comes too late. An attempt of one round trip is [Begun] by the caller,
 /// and needs a worker only if the response is slow.
+///
+/// A [FailOver] is no outage, so a caller that leaves during one gets nothing instead of a failure, unless its element may yet arrive.
 public final class TimedCalls {
     /// How long a caller waits for a [Begun] attempt, and how often it looks whether it should leave.
     public static final long SLICE_NANOS = 100_000_000;
@@ -40,24 +43,21 @@ public final class TimedCalls {
     private final Threads.Starter workers;
     private final LongSupplier clock;
     private final LongSupplier graceNanos;
-    private final Set<Left> left = ConcurrentHashMap.newKeySet();
-    /// The failure of an attempt that may have taken something after its consumer was told of nothing.
-    private final AtomicReference<@Nullable LeaseException> untold = new AtomicReference<>();
-    /// Whether the last attempt to end has found its node or its majority away.
-    private volatile boolean isAway;
-
-    /// An attempt whose caller has left.
-    ///
-    /// @param over completes when its result has gone back
-    private record Left(Stake stake, CompletableFuture<?> over) {
-    }
+    private final FailOver failOver;
+    /// The attempts whose callers have left.
+    private final Set<Stake> left = ConcurrentHashMap.newKeySet();
+    /// The attempts that may take something although their consumers were told of nothing. One that ends in doubt stays until it is told.
+    private final Set<Stake> untold = ConcurrentHashMap.newKeySet();
+    /// Guarded by this.
+    private boolean isClosed;
 
     /// @param what the calls, for messages
     /// @param graceNanos gives `Session.graceNanos`, and must not wait
-    public TimedCalls(String what, Threads.Starter workers, LongSupplier clock, LongSupplier graceNanos) {
+    public TimedCalls(String what, Threads.Starter workers, FailOver failOver, LongSupplier graceNanos) {
         this.what = what;
         this.workers = workers;
-        this.clock = clock;
+        this.failOver = failOver;
+        clock = failOver.clock();
         this.graceNanos = graceNanos;
     }
 
@@ -68,18 +68,75 @@ public final class TimedCalls {
         return new Call(timeoutNanos, isCancelled);
     }
 
-    /// Waits up to `timeout` until the attempts that callers have left have given back what they took.
-    public void awaitLeft(Duration timeout) {
-        try {
-            Uninterruptibles.getUninterruptibly(endOfStakes(), Durations.nanos(timeout), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException _) {
-            // Their callers have been told that the outcome is unknown.
+    /// The stake of an attempt that its caller runs, and has to [end][Stake#end].
+    public Stake newStake() {
+        return new Stake(false, failOver);
+    }
+
+    /// Returns the failure of a call whose caller leaves, or `null` if it ends as at a full or an empty queue.
+    ///
+    /// @param stake that of its attempt; `null` if it has none in flight
+    /// @param takes whether the attempt gives back what it gets late
+    public synchronized @Nullable LeaseException leave(long startNanos, @Nullable Stake stake, boolean takes) {
+        Stake raised = stake != null && stake.leave() ? stake : null;
+        if (!failOver.mayExplain(startNanos) || (raised != null && (!takes || isClosed))) {
+            return overdue(clock.getAsLong() - startNanos, raised != null);
+        }
+        if (raised != null && untold.add(raised)) {
+            CompletableFuture<?> _ = raised.whenEnded().thenAccept(doubt -> {
+                if (doubt == null) {
+                    untold.remove(raised);
+                } else {
+                    LOG.log(System.Logger.Level.WARNING, lateDoubt(), doubt);
+                }
+            });
+        }
+        return null;
+    }
+
+    private String lateDoubt() {
+        return what + " has ended in doubt after an earlier caller left";
+    }
+
+    /// Throws, once, the failure of an attempt that has ended in doubt after its consumer was told of nothing.
+    public void tellDoubt() {
+        if (untold.isEmpty()) {
+            return;
+        }
+        for (Stake stake : untold) {
+            OutcomeUnknownException doubt = stake.whenEnded().getNow(null);
+            if (doubt != null && untold.remove(stake)) {
+                throw OutcomeUnknownException.of(lateDoubt() + ": " + doubt.getMessage(), doubt);
+            }
         }
     }
 
-    private CompletableFuture<?> endOfStakes() {
-        return CompletableFuture.allOf(left.stream().filter(one -> one.stake.isRaised()).map(Left::over)
-                .toArray(CompletableFuture<?>[]::new));
+    /// Waits up to `timeout` until the attempts that callers have left have given back what they took. A caller that leaves an attempt
+    /// later learns itself what is at stake.
+    public void close(Duration timeout) {
+        synchronized (this) {
+            isClosed = true;
+        }
+        boolean _ = awaitUpTo(endOf(Sets.union(left, untold)), Durations.nanos(timeout));
+    }
+
+    /// Comes after [#close] if nothing brings back what a lost response held.
+    ///
+    /// @throws OutcomeUnknownException if an attempt may have taken something, and no consumer has been told so
+    public void requireNoLoss() {
+        List<Stake> doubtful = untold.stream()
+                .filter(stake -> stake.whenEnded().isDone() ? stake.whenEnded().resultNow() != null : stake.isRaised()).toList();
+        untold.clear();
+        if (!doubtful.isEmpty()) {
+            throw OutcomeUnknownException.of(lateDoubt() + ": the handle is closed, but " + doubtful.size()
+                    + " of its requests have had no response, and the elements that they may have taken are lost",
+                    doubtful.getFirst().whenEnded().getNow(null));
+        }
+    }
+
+    private static CompletableFuture<?> endOf(Set<Stake> attempts) {
+        return CompletableFuture.allOf(
+                attempts.stream().filter(Stake::isRaised).map(Stake::whenEnded).toArray(CompletableFuture<?>[]::new));
     }
 
     /// One call, through all its attempts. Not thread-safe.
@@ -89,7 +146,6 @@ public final class TimedCalls {
         private final BooleanSupplier isCancelled;
         /// How much of the grace is spent. It grows by slices, so that a pause of this process does not use it up.
         private long overrunNanos;
-        private @Nullable Stake last;
 
         private Call(long timeoutNanos, BooleanSupplier isCancelled) {
             this.timeoutNanos = timeoutNanos;
@@ -109,9 +165,9 @@ public final class TimedCalls {
             return graceNanos.getAsLong();
         }
 
-        /// Whether its time has run out while its group may have been electing a leader.
+        /// Whether its time has run out while its group may have been electing a leader. It comes after an attempt has found none.
         public boolean hasEndedInFailOver() {
-            return leftNanos() <= 0 && last != null && last.mayAwaitElection();
+            return failOver.mayExplain(startNanos) && leftNanos() <= 0;
         }
 
         /// Whether attempts have taken so much of the grace that no last one should follow.
@@ -124,54 +180,49 @@ public final class TimedCalls {
         /// @param quick runs on this thread, and waits for no longer than the grace; it gives `null` if it has had no effect
         /// @param whole runs on a worker, unless `quick` has an outcome
         /// @param giveBack gets a result that comes after the caller has left, on the worker
-        /// @throws NodeUnavailableException if the caller leaves, and the attempt has no lasting effect
+        /// @param nothing gives the result of a caller that leaves without a failure
+        /// @throws NodeUnavailableException if the caller leaves during an outage, and the attempt has no lasting effect
         /// @throws OutcomeUnknownException if the caller leaves while something is at [Stake]
-        public <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack) {
-            return attempt(quick, whole, giveBack, null);
+        public <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack, Supplier<T> nothing) {
+            return attempt(quick, whole, giveBack, nothing, false);
         }
 
-        /// As [#attempt], for a consumer. One that leaves while its group may be electing a leader gets `nothing`, since a fail-over is no
-        /// outage. If that attempt then ends in doubt, the next one throws its failure.
+        /// As [#attempt], for a consumer. During a fail-over it gets `nothing` even if something is at stake. If that attempt then ends in
+        /// doubt, a later one throws its failure.
         public <T> T take(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack, Supplier<T> nothing) {
-            LeaseException doubt = untold.get();
-            if (doubt != null && untold.compareAndSet(doubt, null)) {
-                throw OutcomeUnknownException.of(what + " has ended in doubt after an earlier caller left: " + doubt.getMessage(), doubt);
-            }
-            return attempt(quick, whole, giveBack, nothing);
+            return attempt(quick, whole, giveBack, nothing, true);
         }
 
-        private <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack, @Nullable Supplier<T> nothing) {
-            if (!left.isEmpty() && !awaitTurn()) {
-                if (nothing != null && !isAway && left.stream().allMatch(one -> one.stake.mayAwaitElection())) {
-                    return nothing.get();
+        private <T> T attempt(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole, Consumer<T> giveBack, Supplier<T> nothing,
+                boolean takes) {
+            Stake stake = null;
+            if (left.isEmpty() || awaitTurn()) {
+                tellDoubt();
+                Begun<T> begun = tryQuickly(quick);
+                if (begun != null && begun.isDone()) {
+                    return Objects.requireNonNull(begun.outcome().get());
                 }
-                throw failure(false);
+                stake = new Stake(begun != null && begun.isUpdate(), failOver);
+                T result = handOver(stake, begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
+                    Stake.lower(false);
+                    return whole.get();
+                }), giveBack);
+                if (result != null) {
+                    return result;
+                }
             }
-            Begun<T> begun = tryQuickly(quick);
-            if (begun != null && begun.isDone()) {
-                return Objects.requireNonNull(begun.outcome().get());
-            }
-            Stake stake = new Stake(begun != null && begun.isUpdate());
-            last = stake;
-            T result = handOver(stake, begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), () -> {
-                Stake.lower(false);
-                return whole.get();
-            }), giveBack, doubt -> untold.set(nothing != null && stake.mayAwaitElection() ? doubt : null));
-            if (result != null) {
-                return result;
-            }
-            boolean isAtStake = stake.leave();
-            if (nothing != null && !isAway && stake.mayAwaitElection()) {
+            LeaseException failure = leave(startNanos, stake, takes);
+            if (failure == null || (failure instanceof NodeUnavailableException && isCancelled.getAsBoolean())) {
                 return nothing.get();
             }
-            throw failure(isAtStake);
+            throw failure;
         }
 
         /// As [#attempt], for a step that settles what the call has taken. It goes on if the caller leaves, and this returns `null` then.
         public <T> @Nullable T finish(Supplier<@Nullable Begun<T>> quick, Supplier<T> whole) {
             Begun<T> begun = tryQuickly(quick);
-            return begun != null && begun.isDone() ? begun.outcome().get() : handOver(new Stake(true),
-                    begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), whole), _ -> { }, _ -> { });
+            return begun != null && begun.isDone() ? begun.outcome().get() : handOver(new Stake(true, failOver),
+                    begun == null ? whole : () -> Objects.requireNonNullElseGet(begun.outcome().get(), whole), _ -> { });
         }
 
         /// What it returns has an outcome if it is done.
@@ -188,40 +239,36 @@ public final class TimedCalls {
 
         /// An attempt must not overtake an element that is about to arrive, or to go back. Returns false if the caller has to leave.
         private boolean awaitTurn() {
-            Stake none = new Stake(false);
-            CompletableFuture<?>[] all = left.stream().map(Left::over).toArray(CompletableFuture<?>[]::new);
-            return (all.length < LEFT_MAX || await(CompletableFuture.anyOf(all), none)) && await(endOfStakes(), none);
+            Stake none = newStake();
+            CompletableFuture<?>[] all = left.stream().map(Stake::whenEnded).toArray(CompletableFuture<?>[]::new);
+            return (all.length < LEFT_MAX || await(CompletableFuture.anyOf(all), none)) && await(endOf(left), none);
         }
 
         /// Returns `null` if the caller has left.
-        private <T> @Nullable T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack, Consumer<LeaseException> onLateDoubt) {
+        private <T> @Nullable T handOver(Stake stake, Supplier<T> attempt, Consumer<T> giveBack) {
             CompletableFuture<T> outcome = new CompletableFuture<>();
-            CompletableFuture<?> over = new CompletableFuture<>();
             workers.start(() -> {
+                Throwable failure = null;
                 try {
                     T result = stake.run(attempt);
-                    isAway = false;
                     if (!outcome.complete(result)) {
                         giveBack.accept(result);
                     }
                 } catch (RuntimeException | Error e) {
-                    isAway = e instanceof NodeUnavailableException || e instanceof OutcomeUnknownException;
+                    failure = e;
                     if (!outcome.completeExceptionally(e)) {
-                        if (e instanceof OutcomeUnknownException doubt) {
-                            onLateDoubt.accept(doubt);
-                        }
                         LOG.log(System.Logger.Level.DEBUG, what + " has failed after its caller left", e);
                     }
                 } finally {
-                    over.complete(null);
+                    stake.end(failure);
                 }
             });
-            if (await(outcome, stake) || !outcome.cancel(false)) {
+            // A void stake cancels its attempt.
+            if (await(outcome, stake) ? !(outcome.isCancelled() && stake.isVoid()) : !outcome.cancel(false)) {
                 return Threads.await(outcome);
             }
-            Left one = new Left(stake, over);
-            left.add(one);
-            CompletableFuture<?> _ = over.thenRun(() -> left.remove(one));
+            left.add(stake);
+            CompletableFuture<?> _ = stake.whenEnded().thenRun(() -> left.remove(stake));
             return null;
         }
 
@@ -234,21 +281,19 @@ public final class TimedCalls {
                 if (leftNanos <= 0 && spareNanos <= 0) {
                     return false;
                 }
+                if (leftNanos <= 0 && spareNanos <= SLICE_NANOS && stake.mayAwaitElection()) {
+                    boolean _ = stake.leave();
+                }
                 long sliceNanos = Math.min(SLICE_NANOS, leftNanos > 0 ? leftNanos : spareNanos);
-                if (!awaitSlice(end, sliceNanos) && leftNanos <= 0) {
+                if (!awaitUpTo(end, sliceNanos) && leftNanos <= 0) {
                     overrunNanos += sliceNanos;
                 }
             }
             return true;
         }
-
-        private RuntimeException failure(boolean isAtStake) {
-            return overdue(what, clock.getAsLong() - startNanos, isAtStake);
-        }
     }
 
-    /// The failure of a call whose caller leaves.
-    public static LeaseException overdue(String what, long elapsedNanos, boolean isAtStake) {
+    private LeaseException overdue(long elapsedNanos, boolean isAtStake) {
         String ended = what + " gave up after " + elapsedNanos / 1_000_000 + " ms";
         return isAtStake ? OutcomeUnknownException.of(ended + ", and may yet take effect: its node has not responded. What is taken for it"
                 + " goes back if the response still comes", null)
@@ -256,7 +301,7 @@ public final class TimedCalls {
                         + " of memory", null);
     }
 
-    private static boolean awaitSlice(CompletableFuture<?> end, long nanos) {
+    private static boolean awaitUpTo(CompletableFuture<?> end, long nanos) {
         try {
             Uninterruptibles.getUninterruptibly(end, nanos, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException _) {

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.async;
 
+import com.google.common.math.LongMath;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -165,19 +166,48 @@ public final class AcceptedWork {
                 || share.hasRoomFor(operation.bytes));
     }
 
+    /// A timed operation keeps half of its grace for the attempt.
     private @Nullable RuntimeException awaitRoom(AsyncOperation<?> operation) {
+        if (mayEnter(operation)) {
+            return null;
+        }
+        long startNanos = clock.getAsLong();
+        AtomicBoolean isOver = new AtomicBoolean();
+        Future<?> timer = operation.graceNanos == AsyncOperation.UNTIMED ? null
+                : setAfter(LongMath.saturatedAdd(operation.patienceNanos, operation.graceNanos / 2), isOver);
         sleepers++;
         try {
-            while (!isClosed && !(hasRoomFor(operation) && (operation.kind == Kind.TAKE || bytes <= WINDOW_BYTES))) {
+            while (!mayEnter(operation)) {
+                if (isOver.get()) {
+                    return new RejectedExecutionException(name + " has had no room within the operation's time, so that had no effect");
+                }
                 wait();
             }
+            operation.spentNanos = timer == null ? 0 : clock.getAsLong() - startNanos;
             return null;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new RejectedExecutionException("interrupted while " + name + " had no room; the operation had no effect", e);
         } finally {
             sleepers--;
+            if (timer != null) {
+                timer.cancel(false);
+            }
         }
+    }
+
+    private boolean mayEnter(AsyncOperation<?> operation) {
+        return isClosed || (hasRoomFor(operation) && (operation.kind == Kind.TAKE || bytes <= WINDOW_BYTES));
+    }
+
+    /// Sets the flag, and wakes those that wait on the monitor.
+    private Future<?> setAfter(long nanos, AtomicBoolean isOver) {
+        return HandleTimer.after(nanos, () -> {
+            synchronized (this) {
+                isOver.set(true);
+                notifyAll();
+            }
+        });
     }
 
     private RuntimeException full() {
@@ -268,15 +298,15 @@ public final class AcceptedWork {
     private synchronized void failOverdue() {
         Completions completions = newCompletions();
         long nowNanos = clock.getAsLong();
-        long youngNanos = hasHadTimed ? Math.min(timeoutNanos, TimedCalls.GRACE_NANOS_MIN) : timeoutNanos;
+        long youngNanos = hasHadTimed ? Math.min(timeoutNanos, TimedCalls.GRACE_NANOS_MIN / 2) : timeoutNanos;
         for (AsyncOperation<?> next = oldest; next != null && nowNanos - next.acceptedNanos > youngNanos; next = next.newer) {
             long acceptedNanos = next.acceptedNanos;
             if (next.patienceLeftNanos(nowNanos) < -timeoutNanos) {
                 failUnbegun(next, () -> startTimeout().startedAt(acceptedNanos)
                         .unavailable("it has waited for the handle's other operations", null), completions);
             }
-            if (next.patienceLeftNanos(nowNanos) < -next.graceNanos && !next.isOverdue) {
-                endTimed(next, nowNanos - acceptedNanos, completions);
+            if (next.graceNanos != AsyncOperation.UNTIMED && !next.isOverdue) {
+                endIfOverdue(next, nowNanos, completions);
             }
         }
         completions.start();
@@ -287,15 +317,28 @@ public final class AcceptedWork {
     }
 
     /// An attempt in flight goes on, and gives back what the future does not take.
-    private void endTimed(AsyncOperation<?> operation, long elapsedNanos, Completions completions) {
-        String what = "an asynchronous operation on " + name;
-        Stake stake = operation.stake;
-        if (stake != null && operation.isInFlight()) {
+    private void endIfOverdue(AsyncOperation<?> operation, long nowNanos, Completions completions) {
+        Stake stake = operation.isInFlight() ? operation.stake : null;
+        long earlyNanos = stake != null && stake.mayAwaitElection() ? TimedCalls.SLICE_NANOS : 0;
+        if (operation.patienceLeftNanos(nowNanos) >= earlyNanos - operation.graceNanos) {
+            return;
+        }
+        if (stake != null) {
             operation.isOverdue = true;
-            RuntimeException failure = TimedCalls.overdue(what, elapsedNanos, stake.leave());
-            Completions.THREADS.start(() -> operation.future.fail(failure));
-        } else {
-            failUnbegun(operation, () -> TimedCalls.overdue(what, elapsedNanos, false), completions);
+            if (stake.leave() && earlyNanos > 0) {
+                Future<?> _ = HandleTimer.after(earlyNanos, () -> abandon(operation));
+            } else {
+                abandon(operation);
+            }
+        } else if (operation.tryBegin()) {
+            operation.expire();
+            handOver(operation, completions);
+        }
+    }
+
+    private synchronized void abandon(AsyncOperation<?> operation) {
+        if (!operation.isHandedOver) {
+            Completions.THREADS.start(operation.abandon());
         }
     }
 
@@ -340,12 +383,7 @@ public final class AcceptedWork {
         }
         boolean wasInterrupted = false;
         AtomicBoolean isOver = new AtomicBoolean();
-        Future<?> timer = HandleTimer.after(nanos, () -> {
-            synchronized (this) {
-                isOver.set(true);
-                notifyAll();
-            }
-        });
+        Future<?> timer = setAfter(nanos, isOver);
         sleepers++;
         while (!condition.getAsBoolean() && !isOver.get()) {
             try {

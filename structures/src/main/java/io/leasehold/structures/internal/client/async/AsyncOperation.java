@@ -2,6 +2,8 @@ package io.leasehold.structures.internal.client.async;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.internal.retry.Stake;
+import io.leasehold.structures.internal.retry.TimedCalls;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -26,13 +28,17 @@ public final class AsyncOperation<T extends @Nullable Object> {
     private @Nullable Throwable failure;
     private @Nullable Runnable ifFailureIsRefused;
     private boolean hasOutcome;
+    private @Nullable TimedCalls timedCalls;
+    private @Nullable T nothing;
 
     // The monitor of its AcceptedWork guards these.
     long acceptedNanos;
     long graceNanos = UNTIMED;
+    /// How much of its time it has spent waiting for its admission.
+    long spentNanos;
     /// That of its last attempt.
     @Nullable Stake stake;
-    /// Whether its future is about to fail, or has failed, because the grace has passed during an attempt.
+    /// Whether its future is about to complete, or has completed, because the grace has passed during an attempt.
     boolean isOverdue;
     @Nullable AsyncOperation<?> older;
     @Nullable AsyncOperation<?> newer;
@@ -67,9 +73,33 @@ public final class AsyncOperation<T extends @Nullable Object> {
     }
 
     /// Has it end so long after its patience at the latest, even during an attempt. This comes before its admission.
-    public AsyncOperation<T> withGrace(long nanos) {
+    ///
+    /// @param withoutEffect its result at a full or an empty queue
+    public AsyncOperation<T> withGrace(long nanos, TimedCalls calls, @Nullable T withoutEffect) {
         graceNanos = nanos;
+        timedCalls = calls;
+        nothing = withoutEffect;
         return this;
+    }
+
+    /// Notes the outcome of an operation whose grace has passed between attempts.
+    void expire() {
+        LeaseException overdue = leave(null);
+        if (overdue == null) {
+            succeed(nothing);
+        } else {
+            fail(overdue);
+        }
+    }
+
+    /// Returns what completes the future of an operation whose grace has passed during an attempt. That attempt still owns the operation.
+    Runnable abandon() {
+        LeaseException overdue = leave(isInFlight() ? stake : null);
+        return overdue == null ? () -> future.succeed(nothing) : () -> future.fail(overdue);
+    }
+
+    private @Nullable LeaseException leave(@Nullable Stake attempt) {
+        return Objects.requireNonNull(timedCalls).leave(acceptedNanos - spentNanos, attempt, kind == Kind.TAKE);
     }
 
     /// Notes the attempt that it has begun, under the monitor.
@@ -95,7 +125,7 @@ public final class AsyncOperation<T extends @Nullable Object> {
 
     /// How much longer it waits for an element or for room.
     public long patienceLeftNanos(long nowNanos) {
-        return patienceNanos - (nowNanos - acceptedNanos);
+        return patienceNanos - spentNanos - (nowNanos - acceptedNanos);
     }
 
     /// Returns false if it is in flight, or has been withdrawn or failed.

@@ -97,7 +97,7 @@ final class LeaderSearch {
         byte[] request = new Request(cluster, group, body, premise).encode();
         boolean asksFirst = request.length > UNASKED_BYTES_MAX;
         boolean wasRaised = Stake.isAnyRaised();
-        Stake.noteReplicas(() -> peers.layout().holders(group).size());
+        Stake.noteSearch(() -> peers.holders(group).size());
         while (isGone.state() != Future.State.SUCCESS || !isGone.resultNow()) {
             if (cluster != peers.cluster() && !isInDoubt) {
                 // The session has found out its cluster, or has gone on to that cluster's replacement, before this client's first response.
@@ -123,6 +123,7 @@ final class LeaderSearch {
                         return new Response(response.timeMicros(), askForCause(body, request.length), response.position());
                     }
                     default -> {
+                        Stake.noteLeader();
                         return response;
                     }
                 }

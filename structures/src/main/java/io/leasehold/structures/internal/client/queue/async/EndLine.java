@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.client.queue.Blocking;
 import io.leasehold.structures.internal.client.queue.async.QueueEnd.Request;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.Stake;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -36,6 +37,7 @@ final class EndLine<R extends Request> {
     private final AcceptedWork work;
     private final QueueEnd<R> end;
     private final Blocking blocking;
+    private final TimedCalls timedCalls;
     /// Has the pipeline's thread come by; it takes the monitor.
     private final Runnable wake;
     private final SequencedMap<AsyncOperation<?>, R> line = new LinkedHashMap<>();
@@ -51,10 +53,11 @@ final class EndLine<R extends Request> {
     private boolean isInOutage;
     private long outageNanos;
 
-    EndLine(AcceptedWork work, QueueEnd<R> end, Blocking blocking, Runnable wake) {
+    EndLine(AcceptedWork work, QueueEnd<R> end, Blocking blocking, TimedCalls timedCalls, Runnable wake) {
         this.work = work;
         this.end = end;
         this.blocking = blocking;
+        this.timedCalls = timedCalls;
         this.wake = wake;
     }
 
@@ -95,7 +98,7 @@ final class EndLine<R extends Request> {
         List<R> step;
         boolean waits;
         int expiredBefore;
-        Stake stake = new Stake(false);
+        Stake stake = timedCalls.newStake();
         synchronized (work) {
             step = beginStep(attempt.completions);
             step.forEach(request -> request.operation().runsUnder(stake));
@@ -110,6 +113,7 @@ final class EndLine<R extends Request> {
             // If the grace of one operation has stopped the attempt, the others get another.
             failure = e instanceof CancellationException && stake.isVoid() ? null : e;
         }
+        stake.end(failure);
         synchronized (work) {
             conclude(step, isBlocked, failure, expiredBefore, attempt);
         }

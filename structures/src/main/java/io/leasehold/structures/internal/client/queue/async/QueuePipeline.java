@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.client.queue.async.Offers.Offer;
 import io.leasehold.structures.internal.client.queue.async.QueueEnd.Request;
 import io.leasehold.structures.internal.client.queue.async.Takes.Take;
 import io.leasehold.structures.internal.client.queue.path.Taken;
+import io.leasehold.structures.internal.retry.TimedCalls;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -36,6 +37,8 @@ public final class QueuePipeline<E> {
     private final AcceptedWork work;
     private final Codec<E> codec;
     private final Undelivered<E> undelivered;
+    private final TimedCalls timedPuts;
+    private final TimedCalls timedTakes;
     private final EndLine<Offer<E>> offers;
     private final EndLine<Take<E>> takes;
     private final Deque<Issued> issued = new ArrayDeque<>();
@@ -52,15 +55,17 @@ public final class QueuePipeline<E> {
     /// @param addAll puts elements until the queue is full, and returns whether all are in it. It must keep the handle reachable, so that
     ///     its client finds it at a close.
     public record Parts<E>(QueueStore<E> store, Codec<E> codec, Blocking producers, Blocking consumers, Undelivered<E> undelivered,
-            Predicate<List<E>> addAll) {
+            Predicate<List<E>> addAll, TimedCalls timedPuts, TimedCalls timedTakes) {
     }
 
     public QueuePipeline(AcceptedWork work, Parts<E> parts) {
         this.work = work;
         codec = parts.codec;
         undelivered = parts.undelivered;
-        offers = new EndLine<>(work, new Offers<>(parts.store, parts.addAll), parts.producers, this::wake);
-        takes = new EndLine<>(work, new Takes<>(parts.store, undelivered), parts.consumers, this::wake);
+        timedPuts = parts.timedPuts;
+        timedTakes = parts.timedTakes;
+        offers = new EndLine<>(work, new Offers<>(parts.store, parts.addAll), parts.producers, timedPuts, this::wake);
+        takes = new EndLine<>(work, new Takes<>(parts.store, undelivered), parts.consumers, timedTakes, this::wake);
         work.onClose(this::wake);
     }
 
@@ -70,7 +75,7 @@ public final class QueuePipeline<E> {
     /// @param waits whether the caller waits for its admission
     public CompletableFuture<Boolean> offer(E element, long patienceNanos, long graceNanos, boolean waits) {
         AsyncOperation<Boolean> operation = new AsyncOperation<>(Kind.WRITE, codec.encodedBytes(element), patienceNanos, null);
-        issue(new Offer<>(operation.withGrace(graceNanos), List.of(element), false), waits);
+        issue(new Offer<>(operation.withGrace(graceNanos, timedPuts, false), List.of(element), false), waits);
         return operation.future();
     }
 
@@ -82,9 +87,12 @@ public final class QueuePipeline<E> {
     }
 
     public CompletableFuture<@Nullable E> poll(long patienceNanos, long graceNanos, boolean waits) {
+        if (graceNanos != AsyncOperation.UNTIMED) {
+            timedTakes.tellDoubt();
+        }
         List<Taken<E>> delivered = new ArrayList<>(1);
         AsyncOperation<@Nullable E> operation = new AsyncOperation<>(Kind.TAKE, 0, patienceNanos, _ -> undelivered.giveBack(delivered));
-        issue(new Takes.Poll<>(operation.withGrace(graceNanos), delivered), waits);
+        issue(new Takes.Poll<>(operation.withGrace(graceNanos, timedTakes, null), delivered), waits);
         return operation.future();
     }
 
@@ -100,9 +108,10 @@ public final class QueuePipeline<E> {
     /// @param release gives a delivery back that its future could not take
     public <D> CompletableFuture<@Nullable D> receive(long patienceNanos, long graceNanos,
             BiFunction<Taken<E>, QueueStore.Claim, D> delivery, Consumer<D> release, boolean waits) {
+        timedTakes.tellDoubt();
         AsyncOperation<@Nullable D> operation =
                 new AsyncOperation<>(Kind.TAKE, 0, patienceNanos, made -> release.accept(Objects.requireNonNull(made)));
-        issue(new Takes.Receive<>(operation.withGrace(graceNanos), delivery), waits);
+        issue(new Takes.Receive<>(operation.withGrace(graceNanos, timedTakes, null), delivery), waits);
         return operation.future();
     }
 
