@@ -72,7 +72,7 @@ final class Excuses {
                     || covers(FailureExcuse.SHORTAGE, begin);
             case LeaseExpiredException _ -> subject.mayBeAway(begin);
             case NodeUnavailableException _, OutcomeUnknownException _, LeaseConflictException _ ->
-                subject.mayBeAway(begin) || hasUsedUpShortTimeout;
+                subject.mayBeAway(begin) || hasUsedUpShortTimeout || fitsTimedCall(subject, failure, opened);
             case IllegalArgumentException _ -> !subject.upheavals.isEmpty() && covers(FailureExcuse.FEWER_MEMBERS, begin)
                     && failure.toString().contains("'" + subject.name + "' needs " + subject.replicas + " durable nodes");
             default -> false;
@@ -82,6 +82,17 @@ final class Excuses {
         }
         return failure instanceof NoSuchNameException || failure instanceof NodeRestartedException
                 || failure instanceof LeaseExpiredException;
+    }
+
+    /// A timed call may give up on a slow node after its grace. Among several replicas only an offer in flight may, unless the handle has
+    /// had no leader for its timeout.
+    private static boolean fitsTimedCall(RehearsedStructure<?> subject, RuntimeException failure, long opened) {
+        boolean isImpatient = subject.timeout.compareTo(RehearsedStructure.PATIENT) < 0;
+        if (TimedCall.isLateDoubt(failure)) {
+            return (subject.replicas > 1 && isImpatient) || subject.mayBeAway(opened);
+        }
+        return !(failure instanceof LeaseConflictException) && TimedCall.of(failure).filter(call -> call.isOverdue
+                && (subject.replicas < 2 || isImpatient || (call.isOffer && failure instanceof OutcomeUnknownException))).isPresent();
     }
 
     /// A conflict has a cause if the call has lost a lease before its timeout ended.

@@ -116,7 +116,8 @@ record HistoryTarget(ToLongFunction<Operation> calls, BooleanSupplier isEmpty, R
             if (!subject.shape.hasJobs()) {
                 return requireNonNullElse(queue.poll(), NONE);
             }
-            Delivery<Long> job = RehearsedQueue.interruptibly(() -> queue.receive(subject.shape.isTiny() ? Duration.ZERO : RECEIVE_WAIT));
+            Duration time = subject.shape.isTiny() ? Duration.ZERO : RECEIVE_WAIT;
+            Delivery<Long> job = TimedCall.take(time, () -> queue.receive(time));
             return job == null ? NONE : finish(subject, call, job.value(), job::acknowledge);
         }, () -> queue.scan().findAny().isEmpty(), queue::close);
     }
@@ -129,7 +130,7 @@ record HistoryTarget(ToLongFunction<Operation> calls, BooleanSupplier isEmpty, R
                 queue.add(call.argument(), JOB_DELAY);
                 return 1;
             }
-            Job<Long> job = RehearsedQueue.interruptibly(() -> queue.receive(Duration.ZERO));
+            Job<Long> job = TimedCall.take(Duration.ZERO, () -> queue.receive(Duration.ZERO));
             return job == null ? NONE : finish(subject, call, job.value(), job::acknowledge);
         }, () -> queue.scan().findAny().isEmpty(), queue::close);
     }

@@ -4,6 +4,7 @@ import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.testkit.Await;
 import io.leasehold.trials.driver.FencedResource;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -21,10 +22,11 @@ final class RehearsedLock extends RehearsedStructure<AutoCloseable> {
     }
 
     @Override
-    void use(AutoCloseable unused, User user) throws InterruptedException {
+    void use(AutoCloseable unused, User user) {
         RemoteLock lock = user.client().lock(name);
         long before = resource.highest();
-        if (!lock.tryLock(user.random().nextInt(300), TimeUnit.MILLISECONDS)) {
+        Duration time = Duration.ofMillis(user.random().nextInt(300));
+        if (!Boolean.TRUE.equals(TimedCall.take(time, () -> lock.tryLock(time.toMillis(), TimeUnit.MILLISECONDS)))) {
             return;
         }
         long token = lock.token();

@@ -1,5 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.structures.AccessPath;
@@ -13,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// A queue with either delivery.
 final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
     private static final int BATCH = 5;
+    private static final Duration TIME = Duration.ofMillis(50);
 
     private final QueueModel parcels = new QueueModel(upheavals);
     private final boolean isAcknowledged;
@@ -51,7 +53,7 @@ final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
     }
 
     @Override
-    void use(RemoteQueue<String> queue, User user) throws InterruptedException {
+    void use(RemoteQueue<String> queue, User user) {
         long id = Values.nextVersion();
         switch (user.random().nextInt(16)) {
             case 0, 1, 2, 3 -> offer(user, id, queue::offer);
@@ -62,7 +64,7 @@ final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
                 return taken;
             });
             case 6 -> take(user, 1, () -> Stream.ofNullable(queue.poll()).toList());
-            case 12 -> offer(user, id, text -> Boolean.TRUE.equals(interruptibly(() -> queue.offer(text, 50, TimeUnit.MILLISECONDS))));
+            case 12 -> offer(user, id, text -> TimedCall.offer(TIME, () -> queue.offer(text, TIME.toMillis(), MILLISECONDS)));
             case 13 -> {
                 List<Long> ids = List.of(id, Values.nextVersion());
                 // A small queue might fill up midway.
@@ -71,7 +73,8 @@ final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
                             .run(() -> queue.addAll(Lists.transform(ids, one -> values.text(0, one, 10))));
                 }
             }
-            case 14 -> take(user, 1, () -> Stream.ofNullable(interruptibly(() -> queue.poll(50, TimeUnit.MILLISECONDS))).toList());
+            case 14 -> take(user, 1, () -> Stream.ofNullable(TimedCall.take(TIME, () -> queue.poll(TIME.toMillis(), MILLISECONDS)))
+                    .toList());
             case 15 -> take(user, BATCH, () -> drainInPieces(queue));
             case 7 -> {
                 long begin = Span.now();
@@ -139,9 +142,10 @@ final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
         }
     }
 
-    private void receive(RemoteQueue<String> queue, User user) throws InterruptedException {
+    private void receive(RemoteQueue<String> queue, User user) {
         long begin = Span.now();
-        Delivery<String> delivery = queue.receive(Duration.ofMillis(user.random().nextInt(20)));
+        Duration time = Duration.ofMillis(user.random().nextInt(20));
+        Delivery<String> delivery = TimedCall.take(time, () -> queue.receive(time));
         if (delivery != null) {
             long id = values.versionOf(0, delivery.value());
             parcels.deliver(id, begin);
@@ -153,6 +157,12 @@ final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
                 default -> parcels.end(id, new Change(user.number())).run(delivery::acknowledge, wasHeld -> wasHeld);
             }
         }
+    }
+
+    /// A handle of one thread has the elements of one take outstanding at most.
+    @Override
+    void noteDoubtAtClose() {
+        parcels.noteUnseen(isAcknowledged ? 0 : BATCH);
     }
 
     @Override

@@ -76,10 +76,14 @@ abstract class RehearsedStructure<H extends AutoCloseable> {
     abstract H open(User user);
 
     /// Makes a random call, and checks its result.
-    abstract void use(H handle, User user) throws InterruptedException;
+    abstract void use(H handle, User user);
 
     /// Reads all that it holds, when its users have stopped.
     abstract void checkAll(H handle, User user);
+
+    /// Notes that the close of a handle has reported a possible loss.
+    void noteDoubtAtClose() {
+    }
 
     /// How many users it can have.
     int usersMax() {

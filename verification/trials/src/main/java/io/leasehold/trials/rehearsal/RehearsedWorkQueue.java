@@ -9,7 +9,7 @@ import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.WorkQueueBuilder;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -37,7 +37,7 @@ final class RehearsedWorkQueue extends RehearsedStructure<RemoteWorkQueue<String
     }
 
     @Override
-    void use(RemoteWorkQueue<String> queue, User user) throws InterruptedException {
+    void use(RemoteWorkQueue<String> queue, User user) {
         int draw = user.random().nextInt(100);
         long begin = Span.now();
         if (draw < 45) {
@@ -50,9 +50,11 @@ final class RehearsedWorkQueue extends RehearsedStructure<RemoteWorkQueue<String
         } else if (draw < 50) {
             work(user);
         } else if (draw < 90) {
-            settle(queue.receive(user.random().nextInt(1, 5), Duration.ofMillis(user.random().nextInt(20))), begin, user);
+            int most = user.random().nextInt(1, 5);
+            Duration time = Duration.ofMillis(user.random().nextInt(20));
+            settle(Objects.requireNonNullElse(TimedCall.take(time, () -> queue.receive(most, time)), List.of()), begin, user);
         } else if (draw < 96) {
-            settle(Optional.ofNullable(queue.receiveDeadLetter(Duration.ZERO)).stream().toList(), begin, user);
+            settle(Stream.ofNullable(TimedCall.take(Duration.ZERO, () -> queue.receiveDeadLetter(Duration.ZERO))).toList(), begin, user);
         } else if (draw < 99) {
             long _ = queue.redriveAll();
         } else {

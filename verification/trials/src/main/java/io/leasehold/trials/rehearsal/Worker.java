@@ -1,6 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
@@ -41,7 +42,7 @@ final class Worker<H extends AutoCloseable> {
                 subject.operations.increment();
                 isDone = isLast;
                 LockSupport.parkNanos(isOver.getAsBoolean() ? 0 : user.random().nextLong(paceNanos.getAsLong()));
-            } catch (InterruptedException | RehearsedStructure.CallbackFailure _) {
+            } catch (RehearsedStructure.CallbackFailure _) {
                 // The next call begins afresh.
             } catch (RuntimeException e) {
                 boolean isGone = !(e instanceof CancellationException && Thread.interrupted()) && judge(e, begin);
@@ -91,6 +92,9 @@ final class Worker<H extends AutoCloseable> {
             }
         } catch (RuntimeException e) {
             judge(e, begin);
+            if (e instanceof OutcomeUnknownException) {
+                subject.noteDoubtAtClose();
+            }
         } catch (Exception e) {
             throw new AssertionError("a handle cannot be closed", e);
         }

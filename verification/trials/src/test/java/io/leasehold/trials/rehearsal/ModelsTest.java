@@ -172,6 +172,29 @@ final class ModelsTest {
         assertThat(excused(kind.create(setting(2, RehearsedStructure.PATIENT)), 0, Span.now())).contains(unavailable);
     }
 
+    private List<String> excusedOfTimedCalls(int replicas, Duration timeout, long overrunNanos) {
+        RehearsedStructure<?> subject = Kind.QUEUE.create(setting(replicas, timeout));
+        List<String> all = new ArrayList<>();
+        for (boolean isOffer : List.of(true, false)) {
+            for (RuntimeException failure : List.of(NodeUnavailableException.of("none", null), OutcomeUnknownException.of("doubt", null))) {
+                failure.addSuppressed(new TimedCall(isOffer, overrunNanos));
+                if (catchThrowable(() -> excuses.judge(subject, failure, 0, new Span().finish())) == null) {
+                    all.add((isOffer ? "offer " : "take ") + failure.getMessage());
+                }
+            }
+        }
+        return all;
+    }
+
+    @Test
+    void aFailOverExcusesOfTimedCallsOnlyAnOfferInFlight_andOnlyAfterItsGrace() {
+        long graceNanos = Duration.ofSeconds(1).toNanos();
+        excuses.begin(FailureExcuse.ONE_NODE_AWAY);
+        assertThat(excusedOfTimedCalls(3, RehearsedStructure.PATIENT, graceNanos)).containsExactly("offer doubt");
+        assertThat(excusedOfTimedCalls(3, RehearsedStructure.PATIENT, graceNanos / 2)).isEmpty();
+        assertThat(excusedOfTimedCalls(3, Duration.ofSeconds(3), graceNanos)).hasSize(4);
+    }
+
     @ParameterizedTest
     @CsvSource({"MAP, PUT, not linearizable", "QUEUE, ENQUEUE, empty", "COUNTER, FETCH_AND_ADD, not linearizable"})
     void aHistoryOutlastsADestroyAndCallsInDoubt_butNotOneLostWrite(Kind kind, Operation.Kind write, String finding) {
