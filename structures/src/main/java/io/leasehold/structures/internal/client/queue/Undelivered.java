@@ -36,6 +36,8 @@ public final class Undelivered<E> {
     private final Deque<Taken<E>> elements = new ConcurrentLinkedDeque<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final ReentrantLock puttingBack = new ReentrantLock();
+    /// How many elements a give-back has left in doubt.
+    private final AtomicInteger doubtful = new AtomicInteger();
     private final String name;
     private final QueueStore<E> store;
     private final Codec<E> codec;
@@ -103,6 +105,7 @@ public final class Undelivered<E> {
                 // Another attempt could deliver an element twice.
                 int inDoubt = Math.min(all.size() - published.get(), Operation.BATCH_MAX);
                 published.addAndGet(inDoubt);
+                doubtful.addAndGet(inDoubt);
                 LOG.log(Level.WARNING, "queue '" + name + "': " + inDoubt + " elements that were not delivered may be lost", e);
                 return true;
             }
@@ -117,7 +120,7 @@ public final class Undelivered<E> {
 
     /// Puts back all that the queue takes until the deadline.
     ///
-    /// @throws OutcomeUnknownException with the bytes of those that are left
+    /// @throws OutcomeUnknownException with the bytes of those that are left, and also if a give-back has ever ended in doubt
     public void close(RetryDeadline deadline) {
         for (int attempts = 0; putBack() && !elements.isEmpty() && !deadline.isOver(); attempts++) {
             deadline.pacing().backOff(attempts, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
@@ -126,9 +129,15 @@ public final class Undelivered<E> {
         for (Taken<E> element = elements.poll(); element != null; element = elements.poll()) {
             lost.add(element.encoding(codec));
         }
+        int inDoubt = doubtful.getAndSet(0);
+        String doubt = inDoubt + " elements that were not delivered may be lost, because their give-back has ended in doubt";
         if (!lost.isEmpty()) {
             throw OutcomeUnknownException.of("queue '" + name + "' is closed, but has lost " + lost.size()
-                    + " elements that were taken, were not delivered, and could not be put back", new UndeliveredElements(lost, null));
+                    + " elements that were taken, were not delivered, and could not be put back"
+                    + (inDoubt > 0 ? "; another " + doubt : ""), new UndeliveredElements(lost, null));
+        }
+        if (inDoubt > 0) {
+            throw OutcomeUnknownException.of("queue '" + name + "' is closed, but " + doubt, null);
         }
     }
 }
