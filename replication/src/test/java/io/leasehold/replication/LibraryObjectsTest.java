@@ -10,15 +10,18 @@ import com.google.common.graph.GraphBuilder;
 import com.google.common.graph.MutableGraph;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.ArenaBuilder;
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.RemoteArena;
 import io.leasehold.structures.RemoteGraph;
 import io.leasehold.structures.RemotePriorityQueue;
+import io.leasehold.structures.RemoteSortedMap;
 import io.leasehold.testkit.RunSeed;
 import io.leasehold.testsupport.Tier;
 import java.lang.foreign.MemorySegment;
@@ -100,6 +103,24 @@ final class LibraryObjectsTest implements RunSeed.Reported {
             assertThat(RemotePriorityQueue.undelivered(failure).getValue()).isEqualTo(9);
         });
         assertThat(queue.poll()).isEqualTo(Map.entry(1, 2L));
+    }
+
+    @Test
+    void aSortedMapHandsOverTheUndecodableEntryThatItPolls_andSaysThatAWriteOverOneHasTakenEffect() {
+        RemoteSortedMap<Integer, byte[]> raw = client.sortedMap("odd", KeyOrder.INT, Codec.raw("int")).timeout(LONG).replicas(1).open();
+        RemoteSortedMap<Integer, Integer> map = client.sortedMap("odd", KeyOrder.INT, Codec.INT).timeout(LONG).open();
+        IntStream.range(0, 5).forEach(key -> raw.put(key, new byte[] {(byte) key}));
+
+        Map.<Integer, Runnable>of(0, map::pollFirstEntry, 4, map.keySet()::pollLast).forEach((key, poll) ->
+                assertThatThrownBy(poll::run).isInstanceOf(IndexOutOfBoundsException.class).satisfies(failure -> {
+                    assertThat(RemoteSortedMap.undelivered(failure).getKey()).isEqualTo(KeyOrder.INT.encode(key));
+                    assertThat(RemoteSortedMap.undelivered(failure).getValue()).containsExactly(key);
+                }));
+        assertThatThrownBy(() -> map.put(1, 10)).isInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(() -> map.replace(2, 20)).isInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(() -> map.putIfAbsent(3, 30)).isInstanceOf(IndexOutOfBoundsException.class);
+        assertThatThrownBy(() -> map.remove(3)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(map).isEqualTo(Map.of(1, 10, 2, 20));
     }
 
     @Test

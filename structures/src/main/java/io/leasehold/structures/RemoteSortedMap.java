@@ -2,7 +2,9 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Ints;
+import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.view.StoredEntries;
+import io.leasehold.structures.internal.client.queue.path.Taken;
 import io.leasehold.structures.internal.client.sorted.SortedWindow;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
@@ -12,6 +14,7 @@ import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.EvolvingCodec;
+import io.leasehold.structures.internal.value.UndeliveredElements;
 import java.lang.foreign.MemorySegment;
 import java.util.AbstractMap;
 import java.util.ArrayList;
@@ -106,7 +109,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     @Override
     public @Nullable V put(K key, V value) {
-        return valueOf(store.exchange(ownKeyBytes(key), Edit.Condition.ALWAYS, valueBytes(value)));
+        return previous(store.exchange(ownKeyBytes(key), Edit.Condition.ALWAYS, valueBytes(value)));
     }
 
     @Override
@@ -127,12 +130,12 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
     /// It has to read an evolving value first, to keep the components that another release has stored.
     private @Nullable V exchange(byte[] key, Edit.Condition condition, byte[] value) {
         if (!(codec instanceof EvolvingCodec)) {
-            return valueOf(store.exchange(key, condition, value));
+            return previous(store.exchange(key, condition, value));
         }
         for (RetryBudget budget = store.object().budget();; budget.lostRace()) {
             byte[] found = store.get(key);
             if ((found == null && condition == Edit.Condition.PRESENT) || store.compareAndSet(key, found, over(found, value))) {
-                return valueOf(found);
+                return previous(found);
             }
         }
     }
@@ -150,7 +153,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
     @Override
     public @Nullable V remove(Object key) {
         byte[] bytes = keyBytes(key);
-        return range.contains(bytes) ? valueOf(store.exchange(bytes, Edit.Condition.PRESENT, null)) : null;
+        return range.contains(bytes) ? previous(store.exchange(bytes, Edit.Condition.PRESENT, null)) : null;
     }
 
     @Override
@@ -271,7 +274,7 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     @Override
     public @Nullable Entry<K, V> pollFirstEntry() {
-        return entryOf(store.poll(range, window.isDescending()));
+        return poll(window.isDescending());
     }
 
     @Override
@@ -286,7 +289,22 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     @Override
     public @Nullable Entry<K, V> pollLastEntry() {
-        return entryOf(store.poll(range, !window.isDescending()));
+        return poll(!window.isDescending());
+    }
+
+    private @Nullable Entry<K, V> poll(boolean isDescending) {
+        Entry<byte[], byte[]> removed = store.poll(range, isDescending);
+        try {
+            return entryOf(removed);
+        } catch (RuntimeException | Error e) {
+            throw Taken.thrown(UndeliveredElements.ofEntry(Objects.requireNonNull(removed)).attachTo(e));
+        }
+    }
+
+    /// The encoded key and value of the entry that the poll which threw `failure` has removed and could not decode; `null` if there is
+    /// none. A map that is opened with [KeyOrder#raw] and [Codec#raw] takes these bytes.
+    public static @Nullable Entry<byte[], byte[]> undelivered(Throwable failure) {
+        return UndeliveredElements.in(failure).stream().flatMap(found -> found.entry().stream()).findFirst().orElse(null);
     }
 
     private Map.@Nullable Entry<byte[], byte[]> nearest(SortedWindow direction, K key, boolean isInclusive, boolean wantsValue) {
@@ -434,6 +452,15 @@ public final class RemoteSortedMap<K, V> extends AbstractMap<K, V> implements Co
 
     private @Nullable V valueOf(byte @Nullable [] value) {
         return value == null ? null : decode(value);
+    }
+
+    /// The value that a write has replaced or removed. The codec's own exception would hide that the write has taken effect.
+    private @Nullable V previous(byte @Nullable [] value) {
+        try {
+            return valueOf(value);
+        } catch (RuntimeException e) {
+            throw Change.withoutPrevious(e);
+        }
     }
 
     private @Nullable K keyOf(@Nullable Entry<byte[], byte[]> found) {

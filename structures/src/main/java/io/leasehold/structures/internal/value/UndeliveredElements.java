@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +19,23 @@ public final class UndeliveredElements extends RuntimeException {
 
     private final byte[][] encodings;
     private final @Nullable Long priority;
+    private final byte @Nullable [] key;
 
     /// @param priority `null` unless the element is of a priority queue
     public UndeliveredElements(List<byte[]> encodings, @Nullable Long priority) {
-        super(encodings.size() + " elements have left the queue; " + (priority == null ? "RemoteQueue" : "RemotePriorityQueue")
-                + ".undelivered(failure) returns their bytes", null, false, false);
+        this(priority == null ? "RemoteQueue" : "RemotePriorityQueue", encodings, priority, null);
+    }
+
+    private UndeliveredElements(String kind, List<byte[]> encodings, @Nullable Long priority, byte @Nullable [] key) {
+        super(encodings.size() + " elements were removed; " + kind + ".undelivered(failure) returns their bytes", null, false, false);
         this.encodings = encodings.toArray(byte[][]::new);
         this.priority = priority;
+        this.key = key;
+    }
+
+    /// For the entry of a sorted map.
+    public static UndeliveredElements ofEntry(Map.Entry<byte[], byte[]> entry) {
+        return new UndeliveredElements("RemoteSortedMap", List.of(entry.getValue()), null, entry.getKey());
     }
 
     /// Those among the causes of `failure` and the exceptions that these suppress.
@@ -74,5 +86,10 @@ public final class UndeliveredElements extends RuntimeException {
 
     public @Nullable Long priority() {
         return priority;
+    }
+
+    /// It is empty unless this is [#ofEntry].
+    public Optional<Map.Entry<byte[], byte[]>> entry() {
+        return Optional.ofNullable(key).map(bytes -> Map.entry(bytes, encodings[0]));
     }
 }
