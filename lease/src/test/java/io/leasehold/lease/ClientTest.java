@@ -374,7 +374,7 @@ class ClientTest {
     void unansweredRequestEndsInTimeAndItsLateLeaseIsRelinquished() {
         node.script = (_, request) -> request instanceof Acquire ? ScriptedNode.SILENCE : null;
         long start = SystemClock.NANOS.getAsLong();
-        assertThatThrownBy(() -> session.acquire(LeaseRequest.read(START, 8, Duration.ofSeconds(1)).withPatience(Duration.ZERO)))
+        assertThatThrownBy(() -> session.acquire(LeaseRequest.read(START, 8, Duration.ofSeconds(1))))
                 .isInstanceOf(NodeUnavailableException.class).hasMessageContaining(node.address().toString())
                 .hasMessageContaining("acquire");
         assertThat(SystemClock.NANOS.getAsLong() - start).isGreaterThanOrEqualTo(REQUEST_TIMEOUT.toNanos());
