@@ -177,9 +177,13 @@ final class OverlappingDumpsTest {
         try (TestCluster cluster = TestCluster.inMemory(3).startAll()) {
             Leasehold user = cluster.connect();
             RemoteLock lock = user.lock("leasehold/restore");
+            int home;
             lock.lock();
-            lock.unlock();
-            int home = user.session().open("lock/leasehold/restore").address().node();
+            try {
+                home = user.session().open("lock/leasehold/restore").address().node();
+            } finally {
+                lock.unlock();
+            }
             String name = IntStream.range(0, 30).mapToObj(number -> "q" + number).filter(one -> {
                 user.queue(one, Codec.INT).open().add(1);
                 return user.session().openHeap(one).root().node() != home;

@@ -233,7 +233,9 @@ final class SpringCache implements Cache {
             // Only a failure before the commit can roll the transaction back.
             require(evictNow(key));
         }
-        commits.after(change::getAsBoolean, mayHaveCommitted -> {
+        commits.after(() -> {
+            boolean _ = change.getAsBoolean();
+        }, mayHaveCommitted -> {
             if (mayHaveCommitted) {
                 evictNow(key);
             }

@@ -175,7 +175,7 @@ public final class ObjectReplicaState extends ReplicaState {
     }
 
     private static long backlogBytesOf(Command command) {
-        return CHANGE_BYTES + switch (command.operation()) {
+        return (long) CHANGE_BYTES + switch (command.operation()) {
             case Operation.Invoke invoke -> invoke.operation().length;
             case Operation.Load load -> load.bytes().length;
             default -> 0;

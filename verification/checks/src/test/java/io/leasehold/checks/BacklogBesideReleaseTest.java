@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -100,7 +101,7 @@ final class BacklogBesideReleaseTest {
             nodes.start(2);
 
             nodes.awaitMembers("the member of 0.5.0 suspends the object",
-                    members -> Replicas.of(members, GROUP).get(2) instanceof Members.Replica replica && replica.hasSuspendedObject());
+                    members -> Stream.ofNullable(Replicas.of(members, GROUP).get(2)).anyMatch(Members.Replica::hasSuspendedObject));
             List<String> all = journal(client, DurableData.TIMEOUT).apply("later");
             assertThat(all).startsWith(LINES.toArray(String[]::new)).hasSize(LINES.size() + 1);
             Replicas.awaitInSync(client, GROUP, 0, 1, 2);

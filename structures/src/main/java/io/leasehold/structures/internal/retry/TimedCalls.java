@@ -103,7 +103,7 @@ public final class TimedCalls {
         if (untold.isEmpty()) {
             return;
         }
-        for (Stake stake : untold) {
+        for (Stake stake : List.copyOf(untold)) {
             OutcomeUnknownException doubt = stake.whenEnded().getNow(null);
             if (doubt != null && untold.remove(stake)) {
                 throw OutcomeUnknownException.of(lateDoubt() + ": " + doubt.getMessage(), doubt);

@@ -54,7 +54,8 @@ final class RehearsedWorkQueue extends RehearsedStructure<RemoteWorkQueue<String
             Duration time = Duration.ofMillis(user.random().nextInt(20));
             settle(Objects.requireNonNullElse(TimedCall.take(time, () -> queue.receive(most, time)), List.of()), begin, user);
         } else if (draw < 96) {
-            settle(Stream.ofNullable(TimedCall.take(Duration.ZERO, () -> queue.receiveDeadLetter(Duration.ZERO))).toList(), begin, user);
+            Job<String> dead = TimedCall.take(Duration.ZERO, () -> queue.receiveDeadLetter(Duration.ZERO));
+            settle(dead == null ? List.of() : List.of(dead), begin, user);
         } else if (draw < 99) {
             long _ = queue.redriveAll();
         } else {

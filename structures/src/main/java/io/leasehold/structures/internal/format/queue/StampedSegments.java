@@ -18,8 +18,8 @@ public record StampedSegments(long word) {
     private static final int SERIAL_SHIFT = 42;
     private static final int VERSION_SHIFT = 27;
     private static final int SPAN_SHIFT = 16;
-    private static final int VERSION_MAX = (1 << SERIAL_SHIFT - VERSION_SHIFT) - 1;
-    private static final int SPAN_MAX = (1 << VERSION_SHIFT - SPAN_SHIFT) - 1;
+    private static final int VERSION_MAX = (1 << (SERIAL_SHIFT - VERSION_SHIFT)) - 1;
+    private static final int SPAN_MAX = (1 << (VERSION_SHIFT - SPAN_SHIFT)) - 1;
 
     private static StampedSegments of(long first, long version, int span, int rank) {
         return new StampedSegments(SegmentLayout.serial(first) << SERIAL_SHIFT | version << VERSION_SHIFT
