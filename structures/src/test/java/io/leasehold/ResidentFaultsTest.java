@@ -56,10 +56,13 @@ final class ResidentFaultsTest {
                 "aReadNeverSeesABlockThatAWriteHasReused", "was read as");
     }
 
+    /// The node's own trial of its seals has to fail too, or it would hand out no file.
     @Test
     void aFileWithoutSealsIsNoticed() {
-        assertDetects(PlantedFault.in("io.leasehold.rdma.internal.pages.SealedPages.create", "seal", SKIPPED), MappedProtectionTest.class,
-                "p16_aReaderCanWriteNothing", "files open to WRITE");
+        List<PlantedFault> faults = List.of(PlantedFault.in("io.leasehold.rdma.internal.pages.SealedPages.create", "seal", SKIPPED),
+                PlantedFault.in(NODE + "view.ViewDesk.trySeals", "isEmpty", SKIPPED_AS_TRUE));
+        FaultyPackage.assertDetects(ResidentFaultsTest.class, faults, MappedProtectionTest.class, "p16_aReaderCanWriteNothing",
+                "files open to WRITE");
     }
 
     @Test

@@ -89,7 +89,7 @@ public final class PublishedFaultsTest {
                 in("client.queue.onesided.QueueTail$Putting.extend", "successor", by("successorOnceTheTailHasMoved"))),
         /// All elements are taken into one buffer.
         Q5(QUEUE, "threadsTakeIntoMemoryOfTheirOwn", "contents of the taken elements",
-                in("format.queue.RunBlocks$Elements.get", "decode", by("decodeIntoOneBuffer")));
+                in("client.queue.onesided.Taking$Opened.element", "decode", by("decodeIntoOneBuffer")));
 
         private final Class<?> test;
         private final String method;
