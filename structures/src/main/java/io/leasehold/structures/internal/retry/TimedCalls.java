@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -304,7 +305,7 @@ public final class TimedCalls {
     private static boolean awaitUpTo(CompletableFuture<?> end, long nanos) {
         try {
             Uninterruptibles.getUninterruptibly(end, nanos, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException _) {
+        } catch (CancellationException | ExecutionException | TimeoutException _) {
             // The state of the future tells the outcome.
         }
         return end.isDone();
