@@ -148,8 +148,8 @@ final class SignalsTest {
             assertThat(assertWarnsFirst(monitor, "replica_memory", key -> map.put(key, new byte[200_000])))
                     .contains("node 0 has room for", "--memory").doesNotContain("quota", "-Xmx");
 
-            assertThat(metric(monitor, "area", "free")).isLessThan(0.1 * (16 << 20));
             // Heaps allocate ahead by varying amounts, and the gauges lag behind the node's report.
+            Await.until(TestCluster.LONG, "little is free", () -> metric(monitor, "area", "free") < 0.1 * (16 << 20));
             Await.until(TestCluster.LONG, "the rest of the unallocated memory is reserved",
                     () -> (long) (metric(monitor, "area", "free") + metric(monitor, "area", "reserved"))
                             == cluster.node(0).embedded().report().memory().freeBytes());
