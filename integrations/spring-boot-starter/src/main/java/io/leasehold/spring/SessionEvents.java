@@ -28,8 +28,11 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -53,7 +56,8 @@ import org.springframework.session.events.SessionExpiredEvent;
 /// clock, and outlasts the process that has begun it.
 ///
 /// The map of the notices exists only if some process has wanted events. A process without listeners [learns of that][#startForOthers] by
-/// looking for the map, and never creates it.
+/// looking for the map, and never creates it. On durable nodes each look is a write to the log, so it looks only while it has notices to
+/// write, and at most once a second.
 final class SessionEvents implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(SessionEvents.class.getName());
     private static final Duration ENDED_LIFE = Duration.ofMinutes(5);
@@ -74,9 +78,12 @@ final class SessionEvents implements AutoCloseable {
     private final Duration timeout;
     private final Supplier<RemoteHashMap<String, Stored>> sessions;
     private final SharedSessions.Parts parts;
-    private final CountDownLatch firstAttempt = new CountDownLatch(1);
+    /// Has an element if the map of the notices is worth another look.
+    private final BlockingQueue<Boolean> demand = new ArrayBlockingQueue<>(1, false, List.of(true));
     private final AtomicBoolean mayLackNotices = new AtomicBoolean();
     private final AtomicReference<@Nullable RemoteHashMap<String, Notice>> notices = new AtomicReference<>();
+    /// Opens after the keeper's first attempt to open that map since it has started or rested.
+    private volatile CountDownLatch firstAttempt = new CountDownLatch(1);
     private volatile @Nullable Thread keeper;
     private volatile boolean isForOthers;
     private volatile boolean isClosed;
@@ -145,17 +152,26 @@ final class SessionEvents implements AutoCloseable {
     }
 
     private void lookForNotices() throws InterruptedException {
+        if (notices.get() != null) {
+            return;
+        }
+        if (demand.poll() == null) {
+            // The last look grows stale during the rest, so the notice that ends it waits for the next.
+            firstAttempt = new CountDownLatch(1);
+            boolean _ = demand.take();
+        }
         try {
-            if (notices.get() == null) {
-                notices.set(builder.mustExist().open());
-                mayLackNotices.set(true);
-            }
+            notices.set(builder.mustExist().open());
+            mayLackNotices.set(true);
         } catch (AccessDeniedException e) {
             LOG.log(Level.INFO, "this process cannot tell other applications of its sessions: " + e.getMessage());
             firstAttempt.countDown();
             Thread.sleep(ENDED_LIFE);
-        } catch (LeaseException | IllegalStateException | IllegalArgumentException e) {
+        } catch (NoSuchNameException | NodeRestartedException | IllegalStateException | IllegalArgumentException e) {
             LOG.log(Level.TRACE, "no other application is known to want the events of sessions", e);
+        } catch (LeaseException e) {
+            LOG.log(Level.TRACE, "the nodes have not told whether another application wants the events of sessions", e);
+            boolean _ = demand.offer(true);
         }
     }
 
@@ -249,14 +265,17 @@ final class SessionEvents implements AutoCloseable {
     }
 
     private void note(String id, String state, String beginning, Stored session, Duration life) {
-        if (keeper == null || (isForOthers && firstAttempt.getCount() == 0 && notices.get() == null)) {
+        // It is read before the demand, since the keeper may meet that and begin another rest at any time.
+        CountDownLatch attempt = firstAttempt;
+        boolean _ = demand.offer(true);
+        if (keeper == null || (isForOthers && attempt.getCount() == 0 && notices.get() == null)) {
             return;
         }
         Notice notice = Notice.of(state, beginning, session);
         Instant deadline = parts.clock().instant().plus(RETRY_LIFE);
         boolean isTaken = writes.submit(id, notice.session().attributes().values().stream().mapToInt(bytes -> bytes.length).sum(), () -> {
             Duration pause = PAUSE;
-            while (!(Uninterruptibles.awaitUninterruptibly(firstAttempt, timeout) && tryWrite(id, notice, life, notice::yieldsTo))
+            while (!(Uninterruptibles.awaitUninterruptibly(attempt, timeout) && tryWrite(id, notice, life, notice::yieldsTo))
                     && !isClosed && parts.clock().instant().isBefore(deadline)) {
                 Uninterruptibles.sleepUninterruptibly(pause);
                 pause = Comparators.min(pause.multipliedBy(2), RETRY_PAUSE_MAX);

@@ -9,6 +9,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
@@ -257,6 +258,28 @@ class HttpSessionsTest {
         sessions.events.writes.submit(session.getId(), 0, due::join);
         sessions.save(session);
         return session.getId();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void anIdleProcessWithoutListenersLetsTheLogRest_andALaterListenerHearsOfItsNextSession(int replicas, @TempDir Path data) {
+        try (Leasehold durable = Leasehold.embedded(data); SharedSessions deaf = repository(durable, replicas, InstantSource.system());
+                SharedSessions listening = repository(durable, replicas, InstantSource.system())) {
+            deaf.events.startForOthers();
+            logIn(deaf, "earlier");
+            assertThat(deaf.events.writes.awaitAll(LONG)).isTrue();
+            int node = durable.session().nodes().getFirst();
+            Await.until(Duration.ofSeconds(20), "the catalogue's log rests", () -> {
+                Long before = Replicas.applied(durable, node).get(0);
+                return !Await.holdsWithin(Duration.ofSeconds(3), () -> !Replicas.applied(durable, node).get(0).equals(before));
+            });
+            Queue<String> heard = listen(listening);
+            awaitSubscriptions(listening);
+
+            deaf.deleteById(logIn(deaf, "ann"));
+
+            Await.until(LONG, "it has heard of both", () -> heard.containsAll(List.of("Created ann", "Deleted ann")));
+        }
     }
 
     @Test
