@@ -128,6 +128,12 @@ final class Application {
                 attempt(subject, subject.name + ", in the end", new Worker<>(subject, last)::checkAll);
             }
         }
+        journal.note("timed calls have stalled " + excuses.stalls.stalls() + " times without a fault, in " + operations() + " operations");
+        try {
+            excuses.stalls.check(operations());
+        } catch (AssertionError e) {
+            journal.find("the timed calls", Throwables.getStackTraceAsString(e));
+        }
     }
 
     long operations() {

@@ -12,17 +12,24 @@ import java.util.stream.Stream;
 final class Coverage {
     private final Table<Action, Kind, Integer> counts = TreeBasedTable.create();
     private long operations;
+    private long stalls;
 
     void note(List<Plan.Structure> structures, List<Plan.Step> scene) {
         scene.forEach(step -> structures.forEach(structure -> counts.row(step.action()).merge(structure.kind(), 1, Integer::sum)));
     }
 
-    void noteOperations(long count) {
-        operations += count;
+    void noteRun(long operationsOfRun, int stallsOfRun) {
+        operations += operationsOfRun;
+        stalls += stallsOfRun;
     }
 
     long operations() {
         return operations;
+    }
+
+    /// Those that a [StallBudget] has counted.
+    long stalls() {
+        return stalls;
     }
 
     @Override

@@ -21,6 +21,7 @@ final class Excuses {
     /// No call lasts so long, and a soak would otherwise collect excuses without a bound.
     private static final long MEMORY_NANOS = 3600_000_000_000L;
 
+    final StallBudget stalls = new StallBudget();
     private final List<Excuse> all = new CopyOnWriteArrayList<>();
     /// Whether a client may lose its session or find the node full at any time, as beside a [Crew]. Its handles must go on.
     volatile boolean isHarsh;
@@ -80,12 +81,15 @@ final class Excuses {
         if (!isExcused && !(isHarsh && fitsHarshRun(failure))) {
             throw new AssertionError(failure + ", which the schedule does not explain, in a call from " + call, failure);
         }
+        if (!isHarsh && TimedCall.of(failure).filter(timed -> timed.isOverdue).isPresent() && since(begin).findAny().isEmpty()) {
+            stalls.note(subject, failure, call);
+        }
         return failure instanceof NoSuchNameException || failure instanceof NodeRestartedException
                 || failure instanceof LeaseExpiredException;
     }
 
     /// A timed call may give up on a slow node after its grace. Among several replicas only an offer in flight may, unless the handle has
-    /// had no leader for its timeout.
+    /// had no leader for its timeout. The [StallBudget] bounds how often that may happen without a fault.
     private static boolean fitsTimedCall(RehearsedStructure<?> subject, RuntimeException failure, long opened) {
         boolean isImpatient = subject.timeout.compareTo(RehearsedStructure.PATIENT) < 0;
         if (TimedCall.isLateDoubt(failure)) {

@@ -79,7 +79,7 @@ final class Rehearsal implements Harness<Plan.Step> {
         }
         environment.settle();
         application.checkAll(environment.connectAsOperator());
-        coverage.noteOperations(application.operations());
+        coverage.noteRun(application.operations(), application.excuses.stalls.stalls());
         clients.forEach(Leasehold::close);
         environment.end();
     }

@@ -79,6 +79,7 @@ final class RehearseMain implements Callable<Integer> {
         } while (watch.elapsed().toSeconds() < minutes * 60);
         IO.println(String.format(Locale.ROOT, "%n%s%n%n%d of %d runs have failed; the others have had %,d operations", coverage, failures,
                 runs, coverage.operations()));
+        IO.println("timed calls have stalled " + coverage.stalls() + " times without a fault");
         return failures == 0 ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Delivery;
@@ -19,6 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
     private static final int BATCH = 5;
     private static final Duration TIME = Duration.ofMillis(50);
+    private static final Pattern LOSS = Pattern.compile("(\\d+) (?:elements that were|of its requests have had no response)");
 
     private final QueueModel parcels = new QueueModel(upheavals);
     private final boolean isAcknowledged;
@@ -159,10 +162,20 @@ final class RehearsedQueue extends RehearsedStructure<RemoteQueue<String>> {
         }
     }
 
-    /// A handle of one thread has the elements of one take outstanding at most.
     @Override
-    void noteDoubtAtClose() {
-        parcels.noteUnseen(isAcknowledged ? 0 : BATCH);
+    void noteDoubtAtClose(OutcomeUnknownException doubt) {
+        parcels.noteUnseen(isAcknowledged ? 0 : reportedLosses(doubt));
+    }
+
+    /// How many elements a close has reported as possibly lost. A timed request takes one, and a handle of one thread has the elements of
+    /// one take outstanding at most.
+    static int reportedLosses(OutcomeUnknownException doubt) {
+        return Math.min(BATCH, withSuppressed(doubt).flatMap(part -> LOSS.matcher(part.toString()).results())
+                .mapToInt(loss -> Integer.parseInt(loss.group(1))).sum());
+    }
+
+    private static Stream<Throwable> withSuppressed(Throwable failure) {
+        return Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()).flatMap(RehearsedQueue::withSuppressed));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasehold.trials.rehearsal;
 
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Leasehold;
 import java.time.Duration;
 import java.util.List;
@@ -82,7 +83,7 @@ abstract class RehearsedStructure<H extends AutoCloseable> {
     abstract void checkAll(H handle, User user);
 
     /// Notes that the close of a handle has reported a possible loss.
-    void noteDoubtAtClose() {
+    void noteDoubtAtClose(OutcomeUnknownException doubt) {
     }
 
     /// How many users it can have.

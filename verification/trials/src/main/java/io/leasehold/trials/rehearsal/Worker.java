@@ -92,8 +92,8 @@ final class Worker<H extends AutoCloseable> {
             }
         } catch (RuntimeException e) {
             judge(e, begin);
-            if (e instanceof OutcomeUnknownException) {
-                subject.noteDoubtAtClose();
+            if (e instanceof OutcomeUnknownException doubt) {
+                subject.noteDoubtAtClose(doubt);
             }
         } catch (Exception e) {
             throw new AssertionError("a handle cannot be closed", e);

@@ -195,6 +195,53 @@ final class ModelsTest {
         assertThat(excusedOfTimedCalls(3, Duration.ofSeconds(3), graceNanos)).hasSize(4);
     }
 
+    /// Fails a timed call that has begun at that second and taken one.
+    private void stall(RehearsedStructure<?> subject, double second) {
+        RuntimeException failure = NodeUnavailableException.of("overdue", null);
+        failure.addSuppressed(new TimedCall(false, 1_000_000_000));
+        long begin = (long) (second * 1e9);
+        assertThat(excuses.judge(subject, failure, 0, new Span(begin, begin + 1_000_000_000))).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 10", "1, 10", "3, 1"})
+    void timedCallsThatStallAgainAndAgainWithoutAFaultFailTheRun(int replicas, int timeoutSeconds) {
+        RehearsedStructure<?> subject = Kind.QUEUE.create(setting(replicas, Duration.ofSeconds(timeoutSeconds)));
+        for (int i = 0; i < 3; i++) {
+            excuses.stalls.check(0);
+            stall(subject, 2 * i);
+            subject.operations.increment();
+        }
+        assertThatThrownBy(() -> excuses.stalls.check(4999)).hasMessageContaining("stalled 3 times").hasRootCauseMessage("overdue");
+        excuses.stalls.check(5000);
+    }
+
+    @Test
+    void oneLongStallOfAllCallersCountsOnce_andOneDuringAFaultNotAtAll() {
+        List<RehearsedStructure<?>> subjects = List.of(Kind.QUEUE.create(setting(0, RehearsedStructure.PATIENT)),
+                Kind.QUEUE.create(setting(1, RehearsedStructure.PATIENT)));
+        for (int i = 0; i < 20; i++) {
+            stall(subjects.get(i % 2), 0.3 * i);
+        }
+        assertThat(excuses.stalls.stalls()).isOne();
+
+        excuses.begin(FailureExcuse.SHORTAGE);
+        subjects.getFirst().operations.increment();
+        stall(subjects.getFirst(), 10);
+        assertThat(excuses.stalls.stalls()).isOne();
+    }
+
+    @Test
+    void aCloseExcusesOnlyTheLossesThatItReports() {
+        OutcomeUnknownException doubt = OutcomeUnknownException.of("q is closed, but 4 of its asynchronous writes have failed", null);
+        assertThat(RehearsedQueue.reportedLosses(doubt)).isZero();
+        doubt.addSuppressed(OutcomeUnknownException.of("the handle is closed, but 1 of its requests have had no response", null));
+        assertThat(RehearsedQueue.reportedLosses(doubt)).isOne();
+        doubt.addSuppressed(OutcomeUnknownException.of("queue 'q' is closed, but has lost 2 elements that were taken, were not delivered,"
+                + " and could not be put back; another 1 elements that were not delivered may be lost", null));
+        assertThat(RehearsedQueue.reportedLosses(doubt)).isEqualTo(4);
+    }
+
     @ParameterizedTest
     @CsvSource({"MAP, PUT, not linearizable", "QUEUE, ENQUEUE, empty", "COUNTER, FETCH_AND_ADD, not linearizable"})
     void aHistoryOutlastsADestroyAndCallsInDoubt_butNotOneLostWrite(Kind kind, Operation.Kind write, String finding) {
