@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
@@ -32,9 +33,11 @@ import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
@@ -61,34 +64,39 @@ final class Acquisition {
     /// See [Session#acquireAll].
     ///
     /// @param allocation the id of the heap or named memory in which the node must find the ranges, if any
-    static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
+    static List<Lease> all(SessionNodes nodes, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation, TimedWait wait) {
         if (!requests.isEmpty()) {
             LeaseRequest first = requests.getFirst();
-            try (Hold hold = nodes.atFor(first.address().node(), first.patience()).resumable().hold()) {
+            try (Hold hold = wait.hold(nodes, first.address().node(), first.patience())) {
                 if (togetherUntil(hold.core(), requests, 0) == requests.size()) {
-                    return of(hold.core(), requests, wholeChunk, allocation).perform();
+                    return of(hold.core(), requests, wholeChunk, allocation, wait).perform();
                 }
             }
         }
-        List<Hold> holds = new ArrayList<>();
+        Map<Integer, Hold> holds = new HashMap<>();
         try {
-            return all(node -> {
-                holds.add(nodes.atFor(node, requests.getFirst().patience()).resumable().hold());
-                return holds.getLast().core();
-            }, requests, wholeChunk, allocation);
+            for (LeaseRequest request : requests) {
+                holds.computeIfAbsent(request.address().node(), node -> wait.hold(nodes, node, request.patience()));
+            }
+            return all(node -> Objects.requireNonNull(holds.get(node)).core(), requests, wholeChunk, allocation, wait);
         } finally {
-            holds.forEach(Hold::close);
+            holds.values().forEach(Hold::close);
         }
     }
 
+    /// The wait of a program's call for `requests`.
+    static TimedWait waitFor(List<LeaseRequest> requests) {
+        return new TimedWait(requests.stream().anyMatch(LeaseRequest::statesPatience));
+    }
+
     private static List<Lease> all(IntFunction<SessionCore> held, List<LeaseRequest> requests, boolean wholeChunk,
-            OptionalLong allocation) {
+            OptionalLong allocation, TimedWait wait) {
         List<Acquisition> parts = new ArrayList<>();
         Map<SessionCore, List<ControlCall>> byNode = new LinkedHashMap<>();
         for (int from = 0; from < requests.size();) {
             SessionCore target = held.apply(requests.get(from).address().node());
             int to = togetherUntil(target, requests, from);
-            Acquisition part = of(target, requests.subList(from, to), wholeChunk, allocation);
+            Acquisition part = of(target, requests.subList(from, to), wholeChunk, allocation, wait);
             parts.add(part);
             byNode.computeIfAbsent(part.core, _ -> new ArrayList<>()).add(part.call);
             from = to;
@@ -136,18 +144,17 @@ final class Acquisition {
     ///
     /// @param requests that fit one message, which are at most [ControlCodec#GRANTS_MAX]
     /// @param wholeChunk whether each grows to the chunk of the heap that it lies in
-    private static Acquisition of(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
+    private static Acquisition of(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation,
+            TimedWait wait) {
         core.state().requireOpen(OPERATION);
-        LeaseRequest first = requests.getFirst();
-        return new Acquisition(core, requests,
-                ControlCall.within(timeout(core, first), OPERATION, message(core, requests, wholeChunk, allocation), null));
+        return new Acquisition(core, requests, ControlCall.within(wait.timeoutNanos(core, requests.getFirst().patience()), OPERATION,
+                message(core, requests, wholeChunk, allocation, wait), null));
     }
 
-    /// Asks for a lease without waiting for it.
-    static CompletableFuture<Lease> start(SessionCore core, LeaseRequest request) {
-        CompletableFuture<Lease> future = new CompletableFuture<>();
-        Request message = message(core, List.of(request), false, OptionalLong.empty());
-        ControlCall call = ControlCall.within(timeout(core, request), OPERATION, message, (ended, end) -> {
+    /// Asks for a lease without waiting for it, and completes `future` later.
+    static void start(SessionCore core, LeaseRequest request, TimedWait wait, CompletableFuture<Lease> future) {
+        Request message = message(core, List.of(request), false, OptionalLong.empty(), wait);
+        ControlCall call = ControlCall.within(wait.timeoutNanos(core, request.patience()), OPERATION, message, (ended, end) -> {
             if (!(end instanceof Granted)) {
                 core.activity().refusals.increment();
             }
@@ -163,17 +170,17 @@ final class Acquisition {
             }
         });
         core.control().start(List.of(call));
-        return future;
     }
 
     /// See [Session#acquire(LeaseRequest)].
-    static Lease one(SessionCore core, LeaseRequest request) {
-        return one(core, OPERATION, request, acquire(core, request, false));
+    static Lease one(SessionCore core, LeaseRequest request, TimedWait wait) {
+        return one(core, OPERATION, request, acquire(core, request, false, wait), wait);
     }
 
     /// Allocates the length of `request` and leases it, whatever its address is.
     static Lease allocate(SessionCore core, String hint, LeaseRequest request) {
-        return one(core, "allocate", request, new AllocateLeased(hint, acquire(core, request, false)));
+        TimedWait wait = new TimedWait(false);
+        return one(core, "allocate", request, new AllocateLeased(hint, acquire(core, request, false, wait)), wait);
     }
 
     /// See [Session#takeFreeLock].
@@ -184,7 +191,7 @@ final class Acquisition {
         }
         core.state().requireOpen(OPERATION);
         LeaseRequest request = LeaseRequest.write(core.address(0), LockCells.CELL_BYTES, term).withMaxLife(life).autoExtended();
-        Acquire terms = acquire(core, request, false);
+        Acquire terms = acquire(core, request, false, new TimedWait(false));
         LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : ReservedNames.entryWord(core.node(), nonce), clientMicros,
                 terms.unitNanos(), terms.units(), terms.maxLifeNanos());
         ControlCall call = ControlCall.within(Math.min(timeoutNanos, core.requestTimeoutNanos()), OPERATION, message, null);
@@ -212,12 +219,12 @@ final class Acquisition {
     /// Asks for `request` as an upgrade of `base`.
     static Lease upgrade(Lease base, LeaseRequest request) {
         return one(base.held.session(), "upgrade", request, new Upgrade(base.held.id(), AccessBits.mask(request.rights()), request.mode(),
-                SystemClock.nanosOf(request.term()), SystemClock.nanosOf(request.patience())));
+                SystemClock.nanosOf(request.term()), SystemClock.nanosOf(request.patience())), new TimedWait(request.statesPatience()));
     }
 
-    private static Lease one(SessionCore core, String operation, LeaseRequest request, Request message) {
+    private static Lease one(SessionCore core, String operation, LeaseRequest request, Request message, TimedWait wait) {
         core.state().requireOpen(operation);
-        ControlCall call = ControlCall.within(timeout(core, request), operation, message, null);
+        ControlCall call = ControlCall.within(wait.timeoutNanos(core, request.patience()), operation, message, null);
         return new Acquisition(core, List.of(request), call).perform().getFirst();
     }
 
@@ -228,18 +235,19 @@ final class Acquisition {
         return leases;
     }
 
-    private static Acquire acquire(SessionCore core, LeaseRequest first, boolean wholeChunk) {
+    private static Acquire acquire(SessionCore core, LeaseRequest first, boolean wholeChunk, TimedWait wait) {
         long term = SystemClock.nanosOf(first.term());
         long life = SystemClock.nanosOf(first.maxLife());
         // The node grants no more than its longest term, so a longer wish does not make the unit coarser.
         long counted = Math.max(term, Math.min(life, core.maxTermNanos()));
         long unit = Math.max(UNIT_NANOS, (counted + UNITS_MAX - 1) / UNITS_MAX);
         return new Acquire(first.address().offset(), first.lengthBytes(), AccessBits.mask(first.rights()), first.mode(), unit,
-                (int) ((term + unit - 1) / unit), life, SystemClock.nanosOf(first.patience()), wholeChunk);
+                (int) ((term + unit - 1) / unit), life, wait.leftNanos(first.patience()), wholeChunk);
     }
 
-    private static Request message(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation) {
-        Acquire acquire = acquire(core, requests.getFirst(), wholeChunk);
+    private static Request message(SessionCore core, List<LeaseRequest> requests, boolean wholeChunk, OptionalLong allocation,
+            TimedWait wait) {
+        Acquire acquire = acquire(core, requests.getFirst(), wholeChunk, wait);
         if (requests.size() == 1 && allocation.isEmpty()) {
             return acquire;
         }
@@ -259,10 +267,6 @@ final class Acquisition {
             others.add(new Wish(other.address().offset(), other.lengthBytes(), AccessBits.mask(other.rights()), other.mode()));
         }
         return others;
-    }
-
-    private static long timeout(SessionCore core, LeaseRequest request) {
-        return core.overrunNanos(request.patience()) + SystemClock.nanosOf(request.patience());
     }
 
     /// Waits for the leases, and adds them to `leases` in the order of the requests: all, or none if this throws.

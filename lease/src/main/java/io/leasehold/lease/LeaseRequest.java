@@ -1,6 +1,5 @@
 package io.leasehold.lease;
 
-import io.leasehold.lease.internal.time.StatedTime;
 import java.time.Duration;
 import java.util.Set;
 
@@ -16,6 +15,10 @@ import java.util.Set;
 /// @param autoExtend whether the session extends it at half-life until it is closed or `maxLife` ends
 public record LeaseRequest(RemoteAddress address, long lengthBytes, Set<AccessRight> rights, LeaseMode mode, Duration term,
         Duration maxLife, Duration patience, boolean autoExtend) {
+    /// The patience of the factories. A released record cannot get a component that tells it from a stated second, so only this very object
+    /// stands for it, and [#withPatience] never stores it.
+    private static final Duration UNSTATED = Duration.ofSeconds(1);
+
     /// Checks the ranges.
     public LeaseRequest {
         rights = Set.copyOf(rights);
@@ -51,13 +54,24 @@ public record LeaseRequest(RemoteAddress address, long lengthBytes, Set<AccessRi
             Duration term) {
         Duration life = Duration.ofSeconds(60);
         return new LeaseRequest(address, lengthBytes, rights, mode, term, term.compareTo(life) > 0 ? term : life,
-                StatedTime.UNSTATED, false);
+                UNSTATED, false);
     }
 
     /// The same with another patience. If the node does not respond, the acquisition fails a *grace* after that time: a second, and 16
     /// round trips. The session relinquishes a later grant. Without a stated patience, the node has the request timeout to respond.
     public LeaseRequest withPatience(Duration time) {
-        return new LeaseRequest(address, lengthBytes, rights, mode, term, maxLife, time, autoExtend);
+        Duration stated = isStated(time) ? time : Duration.ofSeconds(time.getSeconds());
+        return new LeaseRequest(address, lengthBytes, rights, mode, term, maxLife, stated, autoExtend);
+    }
+
+    /// Whether the program has chosen the patience, and so the grace applies.
+    boolean statesPatience() {
+        return isStated(patience);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // See UNSTATED.
+    private static boolean isStated(Duration time) {
+        return time != UNSTATED;
     }
 
     /// The same with another longest life.

@@ -4,6 +4,7 @@ import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.session.OneNode;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -76,12 +77,12 @@ record NodeNames(SessionCore core) {
     ///
     /// @param wholeChunk whether each lease grows to the chunk of the heap that it lies in
     /// @throws NoSuchNameException if the allocation is gone
-    List<Lease> acquire(TargetIdentity within, List<LeaseRequest> requests, boolean wholeChunk) {
+    List<Lease> acquire(TargetIdentity within, List<LeaseRequest> requests, boolean wholeChunk, TimedWait wait) {
         requireThisEpoch(within);
         List<Lease> leases;
         try {
             leases = Acquisition.all(new OneNode(core, false), requests, wholeChunk,
-                    core.checksIdentity() ? OptionalLong.of(within.id()) : OptionalLong.empty());
+                    core.checksIdentity() ? OptionalLong.of(within.id()) : OptionalLong.empty(), wait);
         } catch (NoSuchNameException e) {
             throw within.gone(e);
         } catch (OutOfBoundsException | AccessDeniedException | LeaseConflictException e) {

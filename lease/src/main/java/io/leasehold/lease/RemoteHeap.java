@@ -3,9 +3,12 @@ package io.leasehold.lease;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.ControlCall;
 import io.leasehold.lease.internal.client.session.HeldSeal;
+import io.leasehold.lease.internal.client.session.OneNode;
 import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.client.wait.DeferredStarts;
+import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.names.HeapSeal;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
@@ -22,7 +25,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Retire;
 import io.leasehold.lease.internal.protocol.ControlMessage.RetireAs;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import java.time.Duration;
@@ -60,6 +62,7 @@ public final class RemoteHeap {
     private final AtomicBoolean isDestroyed;
     /// The number of the [HeapWriter] that allocates and retires; 0 for none.
     private final long writer;
+    private final DeferredStarts starts = new DeferredStarts();
 
     RemoteHeap(SessionCore core, TargetIdentity identity, boolean created) {
         this(core, identity, created, new AtomicBoolean(), 0);
@@ -303,7 +306,7 @@ public final class RemoteHeap {
     /// @throws AccessDeniedException if the kind of the chunk does not allow `rights`
     public Lease leaseChunk(RemoteAddress address, Set<AccessRight> rights, Duration term, Duration maxLife) {
         LeaseRequest request = new LeaseRequest(address, 1, rights, LeaseMode.UNCHECKED, term, maxLife, Duration.ZERO, true);
-        return StatedTime.own(() -> acquireAll(List.of(request), true)).getFirst();
+        return acquireAll(List.of(request), true, new TimedWait(false)).getFirst();
     }
 
     /// As [Session#acquire(LeaseRequest)], for a range of this heap.
@@ -317,7 +320,14 @@ public final class RemoteHeap {
     ///
     /// @throws NoSuchNameException if the heap has been destroyed
     public List<Lease> acquireAll(List<LeaseRequest> requests) {
-        return acquireAll(requests, false);
+        return acquireAll(requests, false, Acquisition.waitFor(requests));
+    }
+
+    /// As [#acquireAll(List)], for a patience of the library's own choice: the node has the request timeout to respond.
+    /// @hidden
+    @InternalApi
+    public List<Lease> acquireUntimed(List<LeaseRequest> requests) {
+        return acquireAll(requests, false, new TimedWait(false));
     }
 
     /// The way to call the node's providers on this heap, or empty if the node does not offer calls. A cluster's session stays connected
@@ -346,8 +356,7 @@ public final class RemoteHeap {
         return core.caller(identity.id()).isPresent();
     }
 
-    /// Waits at the node until a word differs from the value that the caller saw. It needs no lease, and blocks the caller only to connect
-    /// a session that was idle.
+    /// Waits at the node until a word differs from the value that the caller saw. It needs no lease, and does not block the caller.
     ///
     /// The node polls the words, so it misses a change that is undone within a few milliseconds. Cancelling the future withdraws the wait.
     /// The future fails as that of a [Caller#query] does, and at the latest about a second after `timeout`.
@@ -357,6 +366,17 @@ public final class RemoteHeap {
     /// @throws IllegalArgumentException if there are no or too many words, or one is unaligned or at another node
     /// @throws UnsupportedOperationException unless [#canAwaitChange]
     public CompletableFuture<Boolean> awaitChange(Map<RemoteAddress, Long> expected, Duration timeout) {
+        return watch(expected, timeout, new TimedWait(true));
+    }
+
+    /// As [#awaitChange], for a time of the library's own choice: the node has the request timeout to respond.
+    /// @hidden
+    @InternalApi
+    public CompletableFuture<Boolean> awaitChangeUntimed(Map<RemoteAddress, Long> expected, long waitNanos) {
+        return watch(expected, Duration.ofNanos(waitNanos), new TimedWait(false));
+    }
+
+    private CompletableFuture<Boolean> watch(Map<RemoteAddress, Long> expected, Duration timeout, TimedWait wait) {
         if (!canAwaitChange()) {
             throw new UnsupportedOperationException("node " + core.node() + " does not offer calls");
         }
@@ -367,12 +387,18 @@ public final class RemoteHeap {
             }
             words.add(new AwaitChange.Word(address.offset(), value));
         });
-        long timeoutNanos = SystemClock.nanosOf(timeout);
-        byte[] request = new AwaitChange(timeoutNanos, words).encode();
-        CompletableFuture<byte[]> call = core.resumable().holding(session -> session.caller(identity.id()).orElseThrow()
-                .query(AwaitChange.PROVIDER, request, Duration.ofNanos(timeoutNanos).plusNanos(core.overrunNanos(timeout))));
-        // A dependent stage would neither pass a cancellation back to the call, nor fail with the bare exception.
+        AwaitChange asked = new AwaitChange(SystemClock.nanosOf(timeout), words);
         CompletableFuture<Boolean> changed = new CompletableFuture<>();
+        starts.start(new OneNode(core, false), core.node(), wait, timeout, changed, session -> {
+            byte[] request = new AwaitChange(wait.leftNanos(timeout), asked.words()).encode();
+            relay(session.caller(identity.id()).orElseThrow()
+                    .query(AwaitChange.PROVIDER, request, Duration.ofNanos(wait.timeoutNanos(session, timeout))), changed);
+        });
+        return changed;
+    }
+
+    /// A dependent stage would neither pass a cancellation back to the call, nor fail with the bare exception.
+    private void relay(CompletableFuture<byte[]> call, CompletableFuture<Boolean> changed) {
         changed.whenComplete((_, _) -> call.cancel(false));
         call.whenComplete((response, failure) -> {
             switch (failure) {
@@ -384,13 +410,12 @@ public final class RemoteHeap {
                 default -> changed.completeExceptionally(failure);
             }
         });
-        return changed;
     }
 
-    private List<Lease> acquireAll(List<LeaseRequest> requests, boolean wholeChunk) {
+    private List<Lease> acquireAll(List<LeaseRequest> requests, boolean wholeChunk, TimedWait wait) {
         requireNotDestroyed();
         try {
-            return new NodeNames(core).acquire(identity, requests, wholeChunk);
+            return new NodeNames(core).acquire(identity, requests, wholeChunk, wait);
         } catch (NoSuchNameException e) {
             isDestroyed.set(true);
             throw e;

@@ -1,7 +1,6 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.session.TargetIdentity;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -42,8 +41,8 @@ final class Resizing {
     }
 
     private Lease acquireExclusive(NamedMemory memory, Duration patience) {
-        return StatedTime.own(() -> part.acquire(memory, LeaseRequest.write(memory.address(), memory.lengthBytes(), TERM)
-                .withPatience(patience).withMaxLife(Duration.ofHours(1)).autoExtended()));
+        return part.acquireUntimed(memory, LeaseRequest.write(memory.address(), memory.lengthBytes(), TERM)
+                .withPatience(patience).withMaxLife(Duration.ofHours(1)).autoExtended());
     }
 
     private NamedMemory copy(NamedMemory old, long bytes, Lease from) {

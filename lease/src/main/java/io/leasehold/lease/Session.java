@@ -12,6 +12,8 @@ import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionLife;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
+import io.leasehold.lease.internal.client.wait.DeferredStarts;
+import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.FoundLock;
@@ -67,6 +69,7 @@ public final class Session implements AutoCloseable {
     private static final Supplier<UUID> RANDOM_IDS = () -> new UUID(RANDOM.nextLong(), RANDOM.nextLong());
 
     private final SessionNodes nodes;
+    private final DeferredStarts starts = new DeferredStarts();
     /// Whose names are used: the cluster's, or `null` for the node's own.
     private final @Nullable ClusterNames names;
 
@@ -393,8 +396,9 @@ public final class Session implements AutoCloseable {
     /// @throws OutOfBoundsException if the range is in no memory that this session may use
     /// @throws AccessDeniedException if the node's policy refuses it
     public Lease acquire(LeaseRequest request) {
-        try (Hold hold = core(request).resumable().hold()) {
-            return Acquisition.one(hold.core(), request);
+        TimedWait wait = new TimedWait(request.statesPatience());
+        try (Hold hold = wait.hold(nodes, request.address().node(), request.patience())) {
+            return Acquisition.one(hold.core(), request, wait);
         }
     }
 
@@ -405,12 +409,25 @@ public final class Session implements AutoCloseable {
     /// @throws OutOfBoundsException if the range lies outside it
     /// @throws IllegalArgumentException if the caller constructed `memory`
     public Lease acquire(NamedMemory memory, LeaseRequest request) {
+        return acquireIn(memory, request, new TimedWait(request.statesPatience()));
+    }
+
+    /// As [#acquire(NamedMemory, LeaseRequest)], for a patience of the library's own choice: the node has the request timeout to respond.
+    /// @hidden
+    @InternalApi
+    public Lease acquireUntimed(NamedMemory memory, LeaseRequest request) {
+        return acquireIn(memory, request, new TimedWait(false));
+    }
+
+    private Lease acquireIn(NamedMemory memory, LeaseRequest request, TimedWait wait) {
         TargetIdentity identity = TargetIdentity.of(memory);
         long start = request.address().offset() - memory.address().offset();
         if (request.address().node() != identity.node() || start < 0 || request.lengthBytes() > memory.lengthBytes() - start) {
             throw new OutOfBoundsException(request.lengthBytes() + " bytes at " + request.address() + " lie outside " + memory);
         }
-        return new NodeNames(nodes.atFor(identity.node(), request.patience())).acquire(identity, List.of(request), false).getFirst();
+        try (Hold hold = wait.hold(nodes, identity.node(), request.patience())) {
+            return new NodeNames(hold.core()).acquire(identity, List.of(request), false, wait).getFirst();
+        }
     }
 
     /// The way to call the node's providers on `memory`, or empty if the node does not offer calls. This does not ask the node.
@@ -424,13 +441,17 @@ public final class Session implements AutoCloseable {
 
     /// As [#acquire(LeaseRequest)], without waiting. What depends on the future runs as for [Batch#executeAsync()].
     public CompletableFuture<Lease> acquireAsync(LeaseRequest request) {
-        return core(request).resumable().holding(core -> Acquisition.start(core, request));
+        CompletableFuture<Lease> lease = new CompletableFuture<>();
+        TimedWait wait = new TimedWait(request.statesPatience());
+        starts.start(nodes, request.address().node(), wait, request.patience(), lease,
+                core -> Acquisition.start(core, request, wait, lease));
+        return lease;
     }
 
     /// Acquires all of `requests` with one doorbell a node, or none: if one fails, those that were granted are relinquished. Requests that
     /// follow each other and differ in nothing but their ranges go in one message, and cost far less than each alone.
     public List<Lease> acquireAll(List<LeaseRequest> requests) {
-        return Acquisition.all(nodes, requests, false, OptionalLong.empty());
+        return Acquisition.all(nodes, requests, false, OptionalLong.empty(), Acquisition.waitFor(requests));
     }
 
     /// Relinquishes all of `leases`, as [Lease#close()] does each: when it returns their keys are dead. Those that have ended are passed
@@ -439,10 +460,6 @@ public final class Session implements AutoCloseable {
     /// @throws NullPointerException if one is `null`; none was relinquished then
     public void relinquishAll(List<Lease> leases) {
         Acquisition.relinquishAll(leases);
-    }
-
-    private SessionCore core(LeaseRequest request) {
-        return nodes.atFor(request.address().node(), request.patience());
     }
 
     /// Acquires a shared lease to read.

@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionCore.Block;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocate;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocatePooled;
 import io.leasehold.lease.internal.protocol.ControlMessage.Allocated;
@@ -13,7 +14,6 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Free;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.Feature;
-import io.leasehold.lease.internal.time.StatedTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -55,14 +55,14 @@ record SessionMemory(SessionCore core) {
     Lease allocateLeased(LeasedAllocation wanted) {
         LeaseRequest request = wanted.leaseAt(core.address(0));
         if (core.offers(Feature.ALLOCATION)) {
-            Lease lease = StatedTime.own(() -> Acquisition.allocate(core, wanted.hint(), request));
+            Lease lease = Acquisition.allocate(core, wanted.hint(), request);
             core.blocks().put(lease.address().offset(), new Block(request.lengthBytes(), wanted.hint()));
             return lease;
         }
         // No other session can lease the memory in between, so two requests mean the same.
         RemoteAddress address = allocate(request.lengthBytes(), wanted.hint());
         try {
-            return StatedTime.own(() -> Acquisition.one(core, wanted.leaseAt(address)));
+            return Acquisition.one(core, wanted.leaseAt(address), new TimedWait(false));
         } catch (RuntimeException e) {
             discard(address);
             throw e;
@@ -111,7 +111,7 @@ record SessionMemory(SessionCore core) {
             core.relinquish(stale.stream().map(HeldLease::id).toList());
             long keptBytes = Math.min(old.lengthBytes(), bytes);
             try (Lease from = Acquisition.one(core,
-                    LeaseRequest.of(old.address(), keptBytes, Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, term))) {
+                    LeaseRequest.of(old.address(), keptBytes, Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, term), new TimedWait(false))) {
                 from.copyTo(0, to, 0, keptBytes);
             }
         } catch (RuntimeException e) {

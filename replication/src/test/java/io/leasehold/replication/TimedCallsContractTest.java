@@ -15,6 +15,7 @@ import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.call.Caller;
@@ -48,6 +49,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -57,9 +59,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -504,22 +508,92 @@ final class TimedCallsContractTest {
                 try (Session session = Session.connect(nodes, PATIENT)) {
                     Session part = session.on(0);
                     NamedMemory memory = part.openOrCreate("memory", 8);
+                    RemoteHeap heap = part.openHeap("heap", 8);
                     LeaseRequest request = LeaseRequest.write(memory.address(), 8, GRACE).withPatience(TIME);
                     Await.until(TestCluster.LONG, "it is idle", () -> cluster.node(0).embedded().report().inUse().sessions() == 0);
                     relay.hold();
                     try {
-                        assertThatThrownBy(() -> part.successor(TIME)).isInstanceOf(NodeUnavailableException.class);
-                        assertThatThrownBy(() -> part.acquire(request)).isInstanceOf(NodeUnavailableException.class);
-                        assertThatThrownBy(() -> part.acquire(memory, request)).isInstanceOf(NodeUnavailableException.class);
+                        assertThat(List.<CompletableFuture<?>>of(session.acquireAsync(request), part.acquireAsync(request),
+                                heap.awaitChange(Map.of(heap.root(), 0L), TIME), inBackground(() -> part.successor(TIME)),
+                                inBackground(() -> part.acquire(request)), inBackground(() -> part.acquire(memory, request)),
+                                inBackground(() -> session.acquireAll(List.of(request))),
+                                inBackground(() -> heap.acquire(LeaseRequest.read(heap.root(), 8, GRACE).withPatience(TIME)))))
+                                .allSatisfy(call -> assertThatThrownBy(call::join).hasCauseInstanceOf(NodeUnavailableException.class));
                     } finally {
                         relay.restore();
                     }
+                    session.acquire(request.withPatience(HOUR)).close();
                 }
             }
         }
     }
 
-    /// The stated patience is as long and begins later, so its failure shows that the other has outlasted its grace.
+    /// A hung node, and a session of its cluster that was idle there.
+    private record Idle(Relay relay, Session session, NamedMemory memory, RemoteHeap heap) {
+        static void run(Consumer<Idle> test) throws IOException {
+            try (TestCluster cluster = TestCluster.inMemory(1).options(TimedCallsContractTest::outlasting)) {
+                Relay relay = cluster.node(0).advertiseRelay();
+                cluster.startAll();
+                try (Cluster nodes = Cluster.parse(relay.address(), PATIENT)) {
+                    nodes.setIdleTimeout(Duration.ofMillis(10));
+                    try (Session session = Session.connect(nodes, PATIENT)) {
+                        Idle idle = new Idle(relay, session, session.openOrCreate("memory", 8), session.openHeap("heap", 8));
+                        Await.until(TestCluster.LONG, "it is idle", () -> cluster.node(0).embedded().report().inUse().sessions() == 0);
+                        relay.hold();
+                        try {
+                            test.accept(idle);
+                        } finally {
+                            relay.restore();
+                        }
+                    }
+                }
+            }
+        }
+
+        LeaseRequest request() {
+            return LeaseRequest.write(memory.address(), 8, Duration.ofSeconds(50));
+        }
+    }
+
+    /// Each lease excludes the next, so a request that overtakes another hangs the test. So does a grant for the cancelled one.
+    @Test
+    void anAsynchronousCallDoesNotWaitForAnIdleSessionToConnect_andKeepsItsTurn() throws Exception {
+        Idle.run(idle -> {
+            CompletableFuture<Lease> unstated = idle.session.acquireAsync(idle.request());
+            idle.session.acquireAsync(idle.request().withPatience(HOUR)).cancel(false);
+            List<CompletableFuture<Lease>> later =
+                    IntStream.range(0, 8).mapToObj(_ -> idle.session.acquireAsync(idle.request().withPatience(HOUR))).toList();
+            CompletableFuture<Boolean> changed = idle.heap.awaitChange(Map.of(idle.heap.root(), 1L), HOUR);
+            idle.relay.restore();
+
+            unstated.join().close();
+            later.forEach(lease -> lease.join().close());
+            assertThat(changed.join()).isTrue();
+        });
+    }
+
+    /// The node responds only when the time of the first calls is over. They begin before the last one, and wait for what never comes.
+    @Test
+    void theTimeThatAConnectionTakesIsNotWaitedAgain() throws Exception {
+        Idle.run(idle -> {
+            Duration time = Duration.ofSeconds(3);
+            CompletableFuture<Lease> holder = idle.session.acquireAsync(idle.request());
+            List<CompletableFuture<?>> first = List.of(idle.session.acquireAsync(idle.request().withPatience(time)),
+                    idle.heap.awaitChange(Map.of(idle.heap.root(), 0L), time));
+            assertThatThrownBy(idle.session.acquireAsync(idle.request().withPatience(time.minus(GRACE)))::join)
+                    .hasCauseInstanceOf(NodeUnavailableException.class);
+            idle.relay.restore();
+
+            try (Lease _ = holder.join()) {
+                assertThatThrownBy(() -> idle.session.acquire(idle.request().withPatience(time.minus(GRACE))))
+                        .isInstanceOf(LeaseException.class);
+                assertThat(first).allMatch(CompletableFuture::isDone);
+            }
+        });
+    }
+
+    /// The stated patience is as long and begins later, so its failure shows that the other has outlasted its grace. It counts as
+    /// stated although it is the very object that the other request has.
     @Test
     void aLeaseWithoutAStatedPatienceOutwaitsAHungNode() throws Exception {
         try (TestCluster cluster = TestCluster.inMemory(1).options(TimedCallsContractTest::outlasting)) {
@@ -530,7 +604,7 @@ final class TimedCallsContractTest {
             relay.hold();
             CompletableFuture<Lease> unstated = session.acquireAsync(request);
             try {
-                assertThatThrownBy(session.acquireAsync(request.withPatience(Duration.ofSeconds(1)))::join)
+                assertThatThrownBy(session.acquireAsync(request.withPatience(request.patience()))::join)
                         .hasCauseInstanceOf(NodeUnavailableException.class);
             } finally {
                 relay.restore();

@@ -3,7 +3,7 @@ package io.leasehold.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.internal.client.session.OneNode;
-import io.leasehold.lease.internal.time.StatedTime;
+import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
@@ -28,8 +28,8 @@ final class UnfinishedRootTest {
     private static long firstWord(Session session, RemoteHeap heap) {
         LeaseRequest request = new LeaseRequest(heap.root(), 1, Set.of(AccessRight.READ, AccessRight.ATOMIC), LeaseMode.UNCHECKED, TERM,
                 TERM, Duration.ZERO, false);
-        try (Lease lease = StatedTime.own(
-                () -> Acquisition.all(new OneNode(session.core(), false), List.of(request), true, OptionalLong.empty())).getFirst()) {
+        try (Lease lease = Acquisition.all(new OneNode(session.core(), false), List.of(request), true, OptionalLong.empty(),
+                new TimedWait(false)).getFirst()) {
             return lease.fetchAndAdd(0, 0);
         }
     }

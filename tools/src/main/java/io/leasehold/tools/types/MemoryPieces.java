@@ -8,7 +8,6 @@ import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MemoryBuilder;
@@ -71,7 +70,7 @@ final class MemoryPieces {
     boolean isLeased() {
         NamedMemory memory = Objects.requireNonNull(plain);
         LeaseRequest request = LeaseRequest.of(memory.address(), lengthBytes(), Set.of(AccessRight.READ), LeaseMode.EXCLUSIVE, TERM);
-        try (Lease _ = StatedTime.own(() -> session.acquire(memory, request.withPatience(Duration.ZERO)))) {
+        try (Lease _ = session.acquireUntimed(memory, request.withPatience(Duration.ZERO))) {
             return false;
         } catch (LeaseConflictException _) {
             return true;

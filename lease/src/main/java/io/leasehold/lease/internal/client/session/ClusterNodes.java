@@ -26,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -208,23 +207,31 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     }
 
     @Override
-    public void connectWithin(int node, long timeoutNanos) {
-        SessionLife known = node < 0 || node >= NODES_MAX ? null : lives.get(node);
-        if (known != null) {
-            known.resumeWithin(timeoutNanos);
-        } else {
-            SessionLife.awaitConnection(CompletableFuture.supplyAsync(() -> life(node), Threads.waiter("leasehold-connect")::start), node,
-                    Duration.ofNanos(timeoutNanos).plusNanos(any().life().graceNanos()));
+    public @Nullable ResumableSession known(int node) {
+        SessionLife known = knownLife(node);
+        if (known == null) {
+            requireNotClosed(node);
         }
+        return known == null ? null : known.first().resumable();
     }
 
     /// The sessions at a node, of which this connects the first if there is none.
     SessionLife life(int node) {
+        SessionLife known = knownLife(node);
+        return known != null ? known : Threads.offCarrier(Threads.waiter("leasehold-connect"), () -> connect(node));
+    }
+
+    private @Nullable SessionLife knownLife(int node) {
         if (node < 0 || node >= NODES_MAX) {
             throw new IllegalArgumentException("node " + node + " is outside 0 to " + (NODES_MAX - 1));
         }
-        SessionLife known = lives.get(node);
-        return known != null ? known : Threads.offCarrier(Threads.waiter("leasehold-connect"), () -> connect(node));
+        return lives.get(node);
+    }
+
+    private void requireNotClosed(int node) {
+        if (closed) {
+            throw new IllegalStateException("session is closed; node " + node + " was not connected to");
+        }
     }
 
     private Stream<SessionLife> connected() {
@@ -244,9 +251,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
             if (known != null) {
                 return known;
             }
-            if (closed) {
-                throw new IllegalStateException("session is closed; node " + node + " was not connected to");
-            }
+            requireNotClosed(node);
             SessionLife life = connect(node, members.routes(node), arrivedNanos);
             lives.set(node, life);
             // The news may have come while it was connected.

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// The successor of a cluster's session. It takes the session that is open at a node when it first needs that node, and then keeps it,
 /// so what it remembers of a node belongs to one session there. Thread-safe.
@@ -28,8 +29,13 @@ final class ClusterSuccessor implements SessionNodes {
     }
 
     @Override
-    public void connectWithin(int node, long timeoutNanos) {
-        origin.connectWithin(node, timeoutNanos);
+    public @Nullable ResumableSession known(int node) {
+        return origin.known(node) == null ? null : sessions.get(node);
+    }
+
+    @Override
+    public SessionLife nearest(int node) {
+        return origin.nearest(node);
     }
 
     @Override

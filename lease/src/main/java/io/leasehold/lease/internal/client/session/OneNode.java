@@ -10,16 +10,16 @@ import java.util.List;
 public record OneNode(SessionCore core, boolean owned) implements SessionNodes {
     @Override
     public SessionCore at(int node) {
+        return known(node).resumed();
+    }
+
+    @Override
+    public ResumableSession known(int node) {
         if (node != core.node()) {
             throw new IllegalArgumentException("node " + node + " is not node " + core.node()
                     + ", which this session is connected to; connect to a cluster to reach several");
         }
-        return core.resumable().resumed();
-    }
-
-    @Override
-    public void connectWithin(int node, long timeoutNanos) {
-        core.life().resumeWithin(timeoutNanos);
+        return core.resumable();
     }
 
     @Override

@@ -1,14 +1,13 @@
 package io.leasehold.lease.internal.client.session;
 
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.client.control.SessionActivity;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// What a program sees as one session at one node: a series of sessions in one epoch, of which all but the last ended as idle. Thread-safe.
 public final class ResumableSession {
@@ -64,6 +63,12 @@ public final class ResumableSession {
         }
     }
 
+    /// As [#hold], but it returns `null` instead of connecting.
+    public @Nullable Hold tryHold() {
+        SessionCore core = current;
+        return core.state().holdings().enter() ? new Hold(core) : null;
+    }
+
     /// Takes charge of a hold, and closes it when `owner` has been garbage collected or the result is run, whichever comes first.
     public Runnable closeAfter(Object owner, Hold hold) {
         closeDropped();
@@ -83,24 +88,6 @@ public final class ResumableSession {
         Hold hold = owned.remove(reference);
         if (hold != null) {
             hold.close();
-        }
-    }
-
-    /// Starts an operation under a hold that lasts until it has completed. If the node refuses a new session, the future fails.
-    public <T> CompletableFuture<T> holding(Function<SessionCore, CompletableFuture<T>> start) {
-        Hold hold;
-        try {
-            hold = hold();
-        } catch (LeaseException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-        try {
-            CompletableFuture<T> operation = start.apply(hold.core());
-            CompletableFuture<T> _ = operation.whenComplete((_, _) -> hold.close());
-            return operation;
-        } catch (RuntimeException e) {
-            hold.close();
-            throw e;
         }
     }
 

@@ -49,14 +49,12 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.settings.LeaseEvents;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -272,11 +270,6 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
             Beat beat = new Beat(clock.localNanos());
             control.send("beat", offersUpkeep() ? new PollNotices(beat) : beat, deadline(), this::learnClock);
         }
-    }
-
-    /// How long the node has to respond after a wait of `time`; see [StatedTime].
-    public long overrunNanos(Duration time) {
-        return StatedTime.isStated(time) ? Math.min(requestTimeoutNanos(), life().graceNanos()) : requestTimeoutNanos();
     }
 
     private void tick() {

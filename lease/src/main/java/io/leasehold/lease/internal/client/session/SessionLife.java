@@ -29,6 +29,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -301,7 +302,7 @@ public final class SessionLife {
     }
 
     /// Connects the latest session if it is idle, and waits for that up to the grace beyond `timeoutNanos`.
-    void resumeWithin(long timeoutNanos) {
+    public void resumeWithin(long timeoutNanos) {
         SessionCore core = current();
         if (core.state().isIdle()) {
             long startNanos = SystemClock.NANOS.getAsLong();
@@ -311,14 +312,23 @@ public final class SessionLife {
     }
 
     /// Waits for a job that connects to `node`, and that goes on after `timeout`.
-    static void awaitConnection(CompletableFuture<?> job, int node, Duration timeout) {
+    public static void awaitConnection(CompletableFuture<?> job, int node, Duration timeout) {
         try {
             Uninterruptibles.getUninterruptibly(job, timeout);
         } catch (ExecutionException _) {
             Threads.await(job);
         } catch (TimeoutException e) {
-            throw NodeUnavailableException.of("node " + node + " is not connected, and the client keeps trying", e);
+            throw notConnected(node, e);
         }
+    }
+
+    public static NodeUnavailableException notConnected(int node, @Nullable Throwable cause) {
+        return NodeUnavailableException.of("node " + node + " is not connected, and the client keeps trying", cause);
+    }
+
+    /// The clock by which its waits end.
+    public LongSupplier clock() {
+        return SystemClock.NANOS;
     }
 
     /// Returns an open session, and keeps the interrupt status.

@@ -2,10 +2,8 @@ package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.internal.names.Roster;
-import io.leasehold.lease.internal.time.StatedTime;
-import io.leasehold.lease.internal.time.SystemClock;
-import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The nodes that a session is connected to.
 public sealed interface SessionNodes extends AutoCloseable permits OneNode, ClusterNodes, ClusterSuccessor {
@@ -15,16 +13,16 @@ public sealed interface SessionNodes extends AutoCloseable permits OneNode, Clus
     /// @throws IllegalArgumentException if the session is not meant to reach it
     SessionCore at(int node);
 
-    /// As [#at], for a wait of `time`. If the program has [stated][StatedTime] that, it also bounds the wait for a connection.
-    default SessionCore atFor(int node, Duration time) {
-        if (StatedTime.isStated(time)) {
-            connectWithin(node, SystemClock.nanosOf(time));
-        }
-        return at(node);
-    }
+    /// The sessions at a node, of which the last may be idle, or `null` if [#at] has yet to find them. It does not wait.
+    ///
+    /// @throws IllegalArgumentException if the session is not meant to reach the node
+    @Nullable ResumableSession known(int node);
 
-    /// Connects to a node that is new or was left as idle, and waits for that up to the grace beyond `timeoutNanos`.
-    void connectWithin(int node, long timeoutNanos);
+    /// The life whose round trips tell best how far a node is. It does not wait.
+    default SessionLife nearest(int node) {
+        ResumableSession known = known(node);
+        return known != null ? known.life() : any().life();
+    }
 
     /// The only node. Its session may be idle, so a caller that needs the connection [holds][ResumableSession#hold()] it.
     ///

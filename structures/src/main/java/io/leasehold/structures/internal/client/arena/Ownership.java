@@ -11,7 +11,6 @@ import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
 import java.lang.foreign.MemorySegment;
@@ -100,7 +99,7 @@ final class Ownership implements AutoCloseable {
                 ArenaSessions.term(at));
         try {
             // An opener that waited in the node's queue would block the owner's next lease, and so oust a live owner.
-            return StatedTime.own(() -> at.acquire(header, request.withPatience(Duration.ZERO)));
+            return at.acquireUntimed(header, request.withPatience(Duration.ZERO));
         } catch (NoSuchNameException e) {
             throw nodes.lose(() -> NoSuchNameException.of("arena '" + header.name() + "' was destroyed, or node " + node()
                     + " has restarted", e));

@@ -15,7 +15,6 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Workers;
@@ -68,7 +67,7 @@ public final class LeasedLockHold implements Hold {
             NamedMemory memory = lock.get();
             LeaseRequest request = LeaseRequest.write(memory.address().plus((long) cell * LockCells.CELL_BYTES), LockCells.CELL_BYTES,
                     termWithin(life)).withMaxLife(life).withPatience(wait).autoExtended();
-            return StatedTime.own(() -> session.acquire(memory, request));
+            return session.acquireUntimed(memory, request);
         }
     }
 

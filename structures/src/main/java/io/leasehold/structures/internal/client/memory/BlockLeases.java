@@ -9,7 +9,6 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.client.memory.ChunkLeases.Held;
 import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
@@ -385,7 +384,7 @@ final class BlockLeases {
     private List<Lease> acquireAll(List<LeaseRequest> requests) {
         for (int tries = 1;; tries++) {
             try {
-                return StatedTime.own(() -> heap.acquireAll(requests));
+                return heap.acquireUntimed(requests);
             } catch (CapacityException e) {
                 if (tries == CAPACITY_TRIES) {
                     throw e;

@@ -11,13 +11,13 @@ import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Semaphore;
@@ -59,7 +59,7 @@ final class ExclusiveRights {
             LeaseRequest request = new LeaseRequest(start, lengthBytes, Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE,
                     terms.get().exclusiveTerm(), terms.get().exclusiveLife(), deadline.remaining(), true);
             boolean isRetry = hasLost.getAndSet(false);
-            return new LeasedExclusive(StatedTime.own(() -> heap.acquire(request)), session.batch(), address, turn,
+            return new LeasedExclusive(heap.acquireUntimed(List.of(request)).getFirst(), session.batch(), address, turn,
                     () -> noteLoss(isRetry));
         } catch (OutOfBoundsException e) {
             turn.release();

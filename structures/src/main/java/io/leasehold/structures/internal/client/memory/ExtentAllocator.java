@@ -13,7 +13,6 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.memory.Memory;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -288,7 +287,7 @@ final class ExtentAllocator {
         List<LeaseRequest> requests = extents.stream().map(extent -> new LeaseRequest(extent.address(), extent.lengthBytes(),
                 Set.of(AccessRight.READ, AccessRight.WRITE), LeaseMode.EXCLUSIVE, wanted.term(), life, wanted.term().multipliedBy(3),
                 true)).toList();
-        List<Lease> leases = StatedTime.own(() -> heap.acquireAll(requests));
+        List<Lease> leases = heap.acquireUntimed(requests);
         List<Writable> writable = new ArrayList<>(leases.size());
         for (Lease lease : leases) {
             long start = lease.address().offset();

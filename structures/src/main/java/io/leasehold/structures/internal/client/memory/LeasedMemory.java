@@ -17,7 +17,6 @@ import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -267,8 +267,9 @@ public final class LeasedMemory implements HeapMemory {
         if (!heap.canAwaitChange() || !isConnected()) {
             return null;
         }
-        return StatedTime.own(() -> heap.awaitChange(
-                words.entrySet().stream().collect(Collectors.toMap(word -> unpack(word.getKey()), Map.Entry::getValue)), timeout));
+        return heap.awaitChangeUntimed(
+                words.entrySet().stream().collect(Collectors.toMap(word -> unpack(word.getKey()), Map.Entry::getValue)),
+                TimeUnit.NANOSECONDS.convert(timeout));
     }
 
     /// Forgets a lease that turned out to have ended.

@@ -7,7 +7,6 @@ import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Roster;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.format.map.MapRoot;
@@ -56,7 +55,7 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
                 : (int) Math.min(traits.partitionsMax(), (long) Math.ceilDiv(PARTITIONS_MIN, nodes.size()) * nodes.size());
         int rootDepth = Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX);
         LeaseRequest request = LeaseRequest.write(root.root(), TableImage.BYTES, TERM).withPatience(options.timeout()).autoExtended();
-        try (TableLease lease = new TableLease(StatedTime.own(() -> root.acquire(request)))) {
+        try (TableLease lease = new TableLease(root.acquireUntimed(List.of(request)).getFirst())) {
             TableImage found = TableImage.read(lease);
             if (!found.isBlank()) {
                 return found;

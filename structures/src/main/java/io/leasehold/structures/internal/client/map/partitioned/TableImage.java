@@ -5,7 +5,6 @@ import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteHeap;
-import io.leasehold.lease.internal.time.StatedTime;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
@@ -57,7 +56,7 @@ public final class TableImage {
     /// Gives a root or a finished copy these traits, unless its own are as late, and returns those that it has then.
     static MapTraits offer(RemoteHeap heap, MapTraits traits) {
         LeaseRequest request = LeaseRequest.write(heap.root(), BYTES, WRITE_TERM).withPatience(TERM).autoExtended();
-        try (TableLease lease = new TableLease(StatedTime.own(() -> heap.acquire(request)))) {
+        try (TableLease lease = new TableLease(heap.acquireUntimed(List.of(request)).getFirst())) {
             TableImage found = read(lease);
             if (found.isPartitioned() && found.model().traits().revision() >= traits.revision()) {
                 return found.model().traits();
