@@ -139,6 +139,11 @@ final class PeerMonitor {
     }
 
     private void reviewPromise() {
+        // Before its first poll has ended, a member that is out of reach has no misses.
+        if (promise.isStarting() && peers.holders(Place.CATALOGUE.group()).stream()
+                .anyMatch(node -> node != self && !heard.containsKey(node) && !misses.containsKey(node))) {
+            return;
+        }
         groups.get().ifPresent(all -> promise.review(all.progress(), responding().stream().flatMap(node -> peers.lastStatus(node).stream())
                 .flatMap(last -> last.status().replicas().stream()).toList(), misses));
     }

@@ -83,6 +83,9 @@ public final class ReplicationNode implements DurableNode {
     private static final int CLOSE_SECONDS_MAX = 60;
     /// Less than a client waits for the cause of a refusal.
     private static final Duration CAUSE_TIMEOUT = Duration.ofMillis(500);
+    /// How often a node that loads its groups asks the other members, and how long it waits for them.
+    private static final Duration LOADING_POLL = Duration.ofMillis(200);
+    private static final Duration LOADING_POLL_TIMEOUT = Duration.ofSeconds(1);
 
     private final NodeOptions options;
     private final Tls tls;
@@ -217,6 +220,7 @@ public final class ReplicationNode implements DurableNode {
         promise = new RoomPromise(options.node(), this::replicaLimitBytes);
         reserve = new ReplicaReserve(options.memoryBytes() - settings.pooledBytes(), this::storedBytes,
                 () -> Math.max(Math.max(expected.bytes(), promise.bytes()), receivedBytes()));
+        promise.start(Maps.toMap(data.identity().groups(), group -> GroupFiles.votersIfReadable(data.root(), group)));
         this.timeouts = timeouts;
         health = new Health(options.node(), timeouts, options.clock());
         activity = new Activity(options.clock());
@@ -359,9 +363,9 @@ public final class ReplicationNode implements DurableNode {
     }
 
     private Groups startGroups(Peers others, GroupContext surroundings) {
-        if (expected.bytes() > 0) {
+        if (expected.bytes() > 0 || promise.bytes() > 0) {
             others.holders(Place.CATALOGUE.group()).stream().filter(member -> member != options.node())
-                    .forEach(member -> Threads.upkeep("leasehold-neighbour").start(() -> askForGrowth(others, member)));
+                    .forEach(member -> Threads.upkeep("leasehold-neighbour").start(() -> watchWhileLoading(others, member)));
         }
         Groups all = new Groups(data, others, surroundings);
         groups = all;
@@ -369,11 +373,16 @@ public final class ReplicationNode implements DurableNode {
         return all;
     }
 
-    /// The groups may have grown while this node was down, and it serves unreplicated data long before it has loaded them.
-    private void askForGrowth(Peers others, int member) {
+    /// The groups grow without this node, which serves unreplicated data long before it has loaded them and [PeerMonitor] polls.
+    private void watchWhileLoading(Peers others, int member) {
         try {
-            others.describe(member, timeouts.stall()).filter(status -> status.cluster() == data.identity().cluster())
-                    .ifPresent(status -> expected.noteWhileLoading(member, status.replicas()));
+            do {
+                Optional<List<NodeAnswer.Progress>> replicas = others.describe(member, LOADING_POLL_TIMEOUT)
+                        .filter(status -> status.cluster() == data.identity().cluster()).map(NodeAnswer.Status::replicas);
+                // The reserve has to follow the member's figures before the promise ends.
+                replicas.ifPresent(told -> expected.noteWhileLoading(member, told));
+                promise.noteWhileStarting(member, replicas.orElse(List.of()));
+            } while (!Uninterruptibles.awaitUninterruptibly(stopping, LOADING_POLL) && promise.isStarting());
         } catch (IllegalStateException _) {
             // This node is closing.
         }

@@ -38,6 +38,23 @@ final class RoomPromiseTest {
     }
 
     @Test
+    void aMemberThatStartsKeepsItsRoomWhileAMajorityIsUnheard() {
+        promise.start(Map.of(0, 5, 1, 5, 2, 2));
+        assertThat(promise.bytes()).isEqualTo(500);
+        promise.noteWhileStarting(1, replica(1, 1, 0, 1, 2, 3, 4));
+        promise.noteWhileStarting(2, replica(3, 1, 1, 2));
+        assertThat(promise.bytes()).as("three of five may go on").isEqualTo(500);
+        promise.noteWhileStarting(3, replica(1, 1, 0, 1, 2, 3, 4));
+        assertThat(promise.bytes()).isZero();
+        promise.noteWhileStarting(3, List.of());
+        assertThat(promise.bytes()).as("cut off while it loads").isEqualTo(500);
+
+        assertThat(review(replica(1, 1, 0, 1, 2, 3, 4), List.of(), Map.of())).isZero();
+        promise.noteWhileStarting(1, List.of());
+        assertThat(promise.bytes()).as("the polls have taken over").isZero();
+    }
+
+    @Test
     void itKeepsNothingWhileNoDataCanGrowUnseen() {
         assertThat(review(replica(1, -1, 0, 1), List.of(), BOTH_SILENT)).as("the group needs it").isZero();
         assertThat(review(replica(1, 1, 0, 1, 2), List.of(), BOTH_SILENT)).as("the leader calls it").isZero();

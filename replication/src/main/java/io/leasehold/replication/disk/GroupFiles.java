@@ -39,6 +39,15 @@ public final class GroupFiles {
         return MembersFile.read(of(root, group)).voters();
     }
 
+    /// As [#voters] for files that a start has checked; 0 also if they cannot be read, which the group's own start reports.
+    public static int votersIfReadable(Path root, int group) {
+        try {
+            return voters(root, group);
+        } catch (IOException _) {
+            return 0;
+        }
+    }
+
     /// The watermarks lie apart from the groups, so that an old copy of a group's whole directory is noticed too.
     static Path watermarks(Path root) {
         return root.resolve("watermarks");

@@ -9,6 +9,7 @@ import com.google.common.collect.Maps;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
@@ -20,6 +21,7 @@ import io.leasehold.structures.Subscription;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -227,6 +229,50 @@ final class ReserveTest implements RunSeed.Reported {
 
             Replicas.awaitInSync(client, 1, 0, 1, 2);
             awaitWrite(() -> assertThat(hog.allocate(MEMORY_BYTES / 16)).isNotNull());
+        }
+    }
+
+    @Test
+    void aMemberThatStartsCutOffKeepsItsRoomFromTheFirstMoment() throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 3).memory(MEMORY_BYTES).partitionable().startAll()) {
+            Leasehold client = cluster.client(0, 1);
+            var orders = orders(client, 0, 1, 2);
+            write(orders, 0);
+            Replicas.awaitInSync(client, 1, 0, 1, 2);
+            cluster.stop(2);
+            cluster.network().isolate(2, true);
+            cluster.start(2);
+
+            assertThat(cluster.node(2).embedded().replicaSignals().orElseThrow().reservedBytes()).isGreaterThan(MEMORY_BYTES / 2);
+            try (Session hog = Session.connect(cluster.node(2).embedded().address(), SessionOptions.defaults())) {
+                assertThat(untilRefused(_ -> hog.allocate(VALUE_BYTES))).hasMessageContaining("for its replicas");
+                IntStream.range(0, 50).forEach(batch -> write(orders, batch));
+                cluster.network().heal();
+
+                Replicas.awaitInSync(client, 1, 0, 1, 2);
+                awaitWrite(() -> assertThat(hog.allocate(MEMORY_BYTES / 16)).isNotNull());
+            }
+        }
+    }
+
+    @Test
+    void anAbsentMemberLimitsItsGroupsAlsoWhenTheOthersHaveRestarted() {
+        try (TestCluster cluster = start(3)) {
+            Leasehold client = cluster.client(0, 1);
+            var orders = orders(client, 0, 1, 2);
+            write(orders, 0);
+            Replicas.awaitInSync(client, 1, 0, 1, 2);
+            Session _ = fill(cluster, 2);
+            assertThat(untilRefused(batch -> write(orders, batch))).hasMessageContaining("node 2 has room for");
+            Await.until(LONG, "the others have stored the limit",
+                    () -> IntStream.of(0, 1).allMatch(node -> Files.exists(cluster.node(node).directory().resolve("limits"))));
+            cluster.kill(2);
+            cluster.stop(0, 1);
+            cluster.start(0, 1);
+
+            assertThat(untilRefused(batch -> write(orders, batch))).hasMessageContaining("node 2 has room for");
+            cluster.start(2);
+            awaitWrite(() -> IntStream.range(0, 40).forEach(batch -> write(orders, batch)));
         }
     }
 
