@@ -38,7 +38,8 @@ final class MemberUpkeep {
     private volatile @Nullable Thread thread;
 
     /// What has a part in each round, besides the groups.
-    record Duties(Announcer announcer, TokenFloor tokens, Witnesses witnesses, PeerMonitor neighbours, OutgoingStreams streams) {
+    record Duties(Announcer announcer, TokenFloor tokens, Witnesses witnesses, PeerMonitor neighbours, PeerLimits limits,
+            OutgoingStreams streams) {
     }
 
     /// @param stopping ends the thread when it opens
@@ -95,6 +96,7 @@ final class MemberUpkeep {
             duties.witnesses.round(groups);
             if (isIdle || round % ROUNDS_PER_POLL == 0) {
                 duties.neighbours.poll(!groups.where(structures -> !structures.objects().isEmpty()).isEmpty(), duties.witnesses::poll);
+                duties.limits.store();
                 duties.streams.closeUnused();
             }
             if (duties.neighbours.missesAny()) {

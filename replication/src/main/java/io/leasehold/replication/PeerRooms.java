@@ -2,6 +2,7 @@ package io.leasehold.replication;
 
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.replication.disk.LimitsFile.Sizes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /// Knows how much more the other members can store, in their memory and on their Java heaps. Thread-safe.
 ///
@@ -35,6 +37,10 @@ final class PeerRooms {
     private record Lead(long memoryBytes, long heapBytes, boolean canCatchUp, long heardNanos, boolean isSilent) {
         Lead silenced() {
             return new Lead(memoryBytes, heapBytes, canCatchUp, heardNanos, true);
+        }
+
+        boolean isWorthKeeping() {
+            return canCatchUp && Math.min(memoryBytes, heapBytes) < -SLACK_BYTES;
         }
     }
 
@@ -75,6 +81,17 @@ final class PeerRooms {
     void noteSilence(int node) {
         byNode.computeIfPresent(node,
                 (_, last) -> last.canCatchUp && clock.getAsLong() - last.heardNanos < SILENCE_MAX.toNanos() ? last.silenced() : null);
+    }
+
+    /// The differences to this node's room of the members that have clearly less, and would count if they fell silent.
+    Map<Integer, Sizes> leadsOfSmaller() {
+        return byNode.entrySet().stream().filter(member -> member.getValue().isWorthKeeping()).collect(
+                Collectors.toMap(Map.Entry::getKey, member -> new Sizes(member.getValue().memoryBytes, member.getValue().heapBytes)));
+    }
+
+    /// Has a member count as if it had fallen silent just now, with this difference to this node's room.
+    void recall(int node, Sizes lead) {
+        byNode.put(node, new Lead(lead.memoryBytes(), lead.heapBytes(), true, clock.getAsLong(), true));
     }
 
     void retain(List<Integer> members) {

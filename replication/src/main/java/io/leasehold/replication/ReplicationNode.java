@@ -23,6 +23,7 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.text.HostPort;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.LimitsFile;
 import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.provenance.AddressProbe;
 import io.leasehold.replication.provenance.Provenance;
@@ -109,6 +110,7 @@ public final class ReplicationNode implements DurableNode {
     private final ReplicaAccessPolicy guard;
     private final ReplicaQuotas quotas;
     private final PeerRooms rooms;
+    private final PeerLimits limits;
     private final ReplicationProvider provider;
     private final MemoryNode node;
     /// What has been opened, the last first.
@@ -240,6 +242,8 @@ public final class ReplicationNode implements DurableNode {
         quotas = new ReplicaQuotas(guard, () -> groups, options.clock());
         rooms = new PeerRooms(() -> footprint.limitBytes() - storedBytes(), reserve::roomBytes, Budget.OF_PROCESS::storedRoom,
                 this::unreplicatedHeapBytes, options.clock());
+        limits = new PeerLimits(data.root(), rooms, () -> new LimitsFile.Sizes(footprint.limitBytes(),
+                Budget.OF_PROCESS.storedRoom() + replicaHeapBytes()));
         provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());
         node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
@@ -328,7 +332,8 @@ public final class ReplicationNode implements DurableNode {
         }
         MemberUpkeep keeper = new MemberUpkeep(data, admission, client, health, activity, stopping);
         keeper.start(admit, () -> Objects.requireNonNullElseGet(groups, () -> startGroups(others, surroundings)),
-                new MemberUpkeep.Duties(new Announcer(node), tokens, witnesses, neighbours, streams), this::closeInBackground, this::fail);
+                new MemberUpkeep.Duties(new Announcer(node), tokens, witnesses, neighbours, limits, streams), this::closeInBackground,
+                this::fail);
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {
             // A group has failed while others were loading, so closing has missed the groups.
@@ -428,8 +433,12 @@ public final class ReplicationNode implements DurableNode {
     }
 
     private long unreplicatedHeapBytes() {
+        return Budget.OF_PROCESS.storedBytes() - replicaHeapBytes();
+    }
+
+    private long replicaHeapBytes() {
         Tables memory = tables;
-        return Budget.OF_PROCESS.storedBytes() - (memory == null ? 0 : memory.payer().storedBytes());
+        return memory == null ? 0 : memory.payer().storedBytes();
     }
 
     private Optional<String> askForCause(int member) {

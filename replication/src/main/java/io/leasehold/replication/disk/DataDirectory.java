@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 /// lock                          locked while a node runs
 /// identity                      the format, the node and its cluster
 /// provenance                    what tells this directory from a copy, and what the node remembers of the other members
+/// limits                        what the members with less room can store; it may be missing
 /// restored                      present while a copy does not know that its fencing tokens grow
 /// groups/ID/current/            a group's term, vote, members and log, as Ratis keeps them
 /// groups/ID/sm/snapshot.T_I     its state after entry I of term T

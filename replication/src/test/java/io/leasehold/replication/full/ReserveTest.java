@@ -11,6 +11,7 @@ import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
+import io.leasehold.replication.disk.LimitsFile;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
@@ -21,7 +22,6 @@ import io.leasehold.structures.Subscription;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -264,8 +264,9 @@ final class ReserveTest implements RunSeed.Reported {
             Replicas.awaitInSync(client, 1, 0, 1, 2);
             Session _ = fill(cluster, 2);
             assertThat(untilRefused(batch -> write(orders, batch))).hasMessageContaining("node 2 has room for");
-            Await.until(LONG, "the others have stored the limit",
-                    () -> IntStream.of(0, 1).allMatch(node -> Files.exists(cluster.node(node).directory().resolve("limits"))));
+            Await.until(LONG, "the others have stored the limit", () -> IntStream.of(0, 1)
+                    .mapToObj(node -> LimitsFile.read(cluster.node(node).directory()).get(2))
+                    .allMatch(limit -> limit != null && limit.memoryBytes() < MEMORY_BYTES / 4));
             cluster.kill(2);
             cluster.stop(0, 1);
             cluster.start(0, 1);
