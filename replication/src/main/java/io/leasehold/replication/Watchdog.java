@@ -31,6 +31,8 @@ final class Watchdog implements AutoCloseable {
     /// The pause after a scrub is also at least so many times as long as the shorter of the last two took. A single one may have
     /// waited for class loading or a slow sync.
     private static final int SCRUB_PAUSES = 200;
+    /// A scrub reads from the disk itself if none has for so many election timeouts.
+    private static final int ELECTION_TIMEOUTS_PER_COLD_SCRUB = 600;
 
     private final DataDirectory data;
     private final Supplier<Optional<Groups>> groups;
@@ -44,6 +46,7 @@ final class Watchdog implements AutoCloseable {
     private final Consumer<Throwable> onFailure;
     private final CountDownLatch closed = new CountDownLatch(1);
     private long syncRounds;
+    private long coldScrubNanos;
 
     Watchdog(DataDirectory data, Supplier<Optional<Groups>> groups, PeerMonitor neighbours, Witnesses witnesses, Health health,
             Timeouts timeouts, LongSupplier clock, Activity activity, Consumer<Throwable> onFailure) {
@@ -56,6 +59,7 @@ final class Watchdog implements AutoCloseable {
         this.timeouts = timeouts;
         this.clock = clock;
         this.onFailure = onFailure;
+        coldScrubNanos = clock.getAsLong();
         readiness = new MemberReadiness(data.identity().node(), timeouts, clock);
     }
 
@@ -107,6 +111,10 @@ final class Watchdog implements AutoCloseable {
     }
 
     private void scrub() throws IOException {
+        if (clock.getAsLong() - coldScrubNanos >= timeouts.election().toNanos() * ELECTION_TIMEOUTS_PER_COLD_SCRUB) {
+            coldScrubNanos = clock.getAsLong();
+            data.dropCachedPages();
+        }
         data.mendIdentity();
         groups.get().ifPresent(Groups::scrub);
     }

@@ -2,6 +2,7 @@ package io.leasehold.replication.disk;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.leasehold.rdma.internal.shared.CachedPages;
 import io.leasehold.rdma.internal.shared.HostSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -246,6 +247,22 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /// Has the next scrub read from the disk, whose damage the page cache would hide. It must not open the file `lock`.
+    public void dropCachedPages() {
+        List.of(root.resolve(IDENTITY), GroupFiles.watermarks(root), GroupFiles.all(root)).forEach(DataDirectory::dropCachedPages);
+    }
+
+    private static void dropCachedPages(Path path) {
+        try {
+            if (Files.isRegularFile(path)) {
+                CachedPages.drop(path);
+            }
+            list(path).forEach(DataDirectory::dropCachedPages);
+        } catch (IOException | UncheckedIOException _) {
+            // A group has deleted it meanwhile, or else the scrub meets the same failure.
+        }
+    }
+
     /// Writes the identity anew if its file does not hold it.
     public synchronized void mendIdentity() throws IOException {
         Path file = root.resolve(IDENTITY);
@@ -253,7 +270,7 @@ public final class DataDirectory implements AutoCloseable {
             if (!lock.isOpen() || (Files.exists(file) && read(root).equals(identity))) {
                 return;
             }
-        } catch (Damage _) {
+        } catch (IOException _) {
             // It is written below.
         }
         LOG.log(Level.WARNING, "{0} is damaged or missing; rewriting it", file);

@@ -4,6 +4,7 @@ import com.google.common.primitives.Bytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ final class LogSegment {
 
     /// Reads the entries from index `from` on, up to the first that is not intact. Damage to earlier ones does not matter.
     LogSegment(Name name, long from) throws IOException {
-        bytes = Files.readAllBytes(name.file());
+        bytes = read(name.file());
         int length = bytes.length;
         // Ratis fills a file ahead, and each scrub meets those zeroes.
         while (length >= ZEROES.length && Arrays.equals(bytes, length - ZEROES.length, length, ZEROES, 0, ZEROES.length)) {
@@ -98,6 +99,19 @@ final class LogSegment {
             }
             end = entry.end;
             next = entry.index + 1;
+        }
+    }
+
+    /// Only a failure to open the file is a [FileSystemException]. Any other comes from the disk.
+    private static byte[] read(Path file) throws IOException {
+        try {
+            return Files.readAllBytes(file);
+        } catch (FileSystemException e) {
+            throw e;
+        } catch (IOException e) {
+            Damage damage = new Damage("the log " + file + " cannot be read: " + e.getMessage(), true);
+            damage.initCause(e);
+            throw damage;
         }
     }
 

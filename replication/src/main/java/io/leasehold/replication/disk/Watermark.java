@@ -3,6 +3,7 @@ package io.leasehold.replication.disk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.System.Logger.Level;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -215,13 +216,24 @@ public final class Watermark implements AutoCloseable {
     void mend() throws IOException {
         synchronized (syncing) {
             synchronized (this) {
-                if (isClosed || (Files.exists(path) && Arrays.equals(Files.readAllBytes(path), mark.encode()))) {
+                if (isClosed || isIntact()) {
                     return;
                 }
             }
             replaceBy(DataDirectory.draft(path, mark().encode()));
             DataDirectory.sync(DataDirectory.parentOf(path));
             LOG.log(Level.WARNING, "the watermark {0} was damaged or missing, and is rewritten", path);
+        }
+    }
+
+    private boolean isIntact() throws IOException {
+        try {
+            return Files.exists(path) && Arrays.equals(Files.readAllBytes(path), mark.encode());
+        } catch (FileSystemException e) {
+            throw e;
+        } catch (IOException _) {
+            // The file opens, and the disk cannot read it.
+            return false;
         }
     }
 
