@@ -112,7 +112,7 @@ final class Acquisition {
             }
         }
         if (failure != null) {
-            relinquishAll(leases);
+            boolean _ = leases.isEmpty() || wait.followUp(() -> relinquishAll(leases));
             throw failure;
         }
         return leases;

@@ -88,15 +88,17 @@ record NodeNames(SessionCore core) {
         } catch (OutOfBoundsException | AccessDeniedException | LeaseConflictException e) {
             // Every node reports memory that is freed under a waiting request as out of bounds.
             if (e instanceof OutOfBoundsException || !core.checksIdentity()) {
-                requireExists(within);
+                boolean _ = wait.followUp(() -> requireExists(within));
             }
             throw e;
         }
         if (!core.checksIdentity()) {
             try {
-                requireExists(within);
+                if (!wait.followUp(() -> requireExists(within))) {
+                    throw NodeUnavailableException.of("node " + core.node() + " has not confirmed the lease in time; try again", null);
+                }
             } catch (RuntimeException e) {
-                Acquisition.relinquishAll(leases);
+                boolean _ = wait.followUp(() -> Acquisition.relinquishAll(leases));
                 throw e;
             }
         }

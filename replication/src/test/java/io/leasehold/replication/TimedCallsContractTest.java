@@ -528,6 +528,28 @@ final class TimedCallsContractTest {
         }
     }
 
+    /// One node grants its lease and then hangs, and the other refuses.
+    @Test
+    void aFailedAcquireAllDoesNotWaitForAHungNodeToTakeItsGrantBack() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(2).options(TimedCallsContractTest::outlasting).clients(_ -> PATIENT)) {
+            Relay relay = cluster.node(0).advertiseRelay();
+            Session session = cluster.startAll().session("user");
+            List<LeaseRequest> requests = IntStream.range(0, 2).mapToObj(node -> LeaseRequest.write(
+                    session.on(node).openOrCreate("memory", 8).address(), 8, Duration.ofSeconds(50)).withPatience(GRACE)).toList();
+            try (Lease _ = session.acquire(requests.getLast())) {
+                CompletableFuture<?> both = inBackground(() -> session.acquireAll(requests));
+                Await.until(TestCluster.LONG, "one is granted", () -> both.isDone() || cluster.node(0).embedded().counts().leases() > 0);
+                relay.hold();
+                try {
+                    assertThatThrownBy(() -> both.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(LeaseException.class);
+                } finally {
+                    relay.restore();
+                }
+            }
+            session.acquire(requests.getFirst().withPatience(Duration.ofSeconds(30))).close();
+        }
+    }
+
     /// A hung node, and a session of its cluster that was idle there.
     private record Idle(Relay relay, Session session, NamedMemory memory, RemoteHeap heap) {
         static void run(Consumer<Idle> test) throws IOException {

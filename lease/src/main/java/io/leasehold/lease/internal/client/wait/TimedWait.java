@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.wait;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
@@ -9,7 +10,10 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Shares the time of one operation between the connections that it needs and its wait at the node. Not thread-safe.
 ///
@@ -17,6 +21,8 @@ import java.util.function.LongSupplier;
 public final class TimedWait {
     private final boolean isStated;
     private long connectingNanos;
+    /// How much longer the last request may wait for its response, if the time is stated.
+    private @Nullable LongSupplier remainingNanos;
 
     public TimedWait(boolean isStated) {
         this.isStated = isStated;
@@ -63,6 +69,30 @@ public final class TimedWait {
     /// How long the caller waits for the response to a request that it sends now.
     public long timeoutNanos(SessionCore core, Duration time) {
         long usualNanos = leftNanos(time) + core.requestTimeoutNanos();
-        return isStated ? Math.clamp(SystemClock.nanosOf(time) + core.life().graceNanos() - connectingNanos, 0, usualNanos) : usualNanos;
+        if (!isStated) {
+            return usualNanos;
+        }
+        long nanos = Math.clamp(SystemClock.nanosOf(time) + core.life().graceNanos() - connectingNanos, 0, usualNanos);
+        LongSupplier clock = core.life().clock();
+        long startNanos = clock.getAsLong();
+        remainingNanos = () -> nanos - (clock.getAsLong() - startNanos);
+        return nanos;
+    }
+
+    /// Runs a step that follows the response, and returns whether it has ended. It goes on in the background once the time is over.
+    public boolean followUp(Runnable step) {
+        if (remainingNanos == null) {
+            step.run();
+            return true;
+        }
+        CompletableFuture<?> job = CompletableFuture.runAsync(step, Threads.waiter("leasehold-follow-up")::start);
+        try {
+            Uninterruptibles.getUninterruptibly(job, Duration.ofNanos(remainingNanos.getAsLong()));
+        } catch (ExecutionException _) {
+            Threads.await(job);
+        } catch (TimeoutException _) {
+            return false;
+        }
+        return true;
     }
 }
