@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /// Forwards a loopback port to another one, like a network that can fail. Thread-safe.
 public final class Relay implements AutoCloseable {
@@ -22,6 +23,7 @@ public final class Relay implements AutoCloseable {
     private final ServerSocket listener;
     private final int target;
     private final Duration delay;
+    private final @Nullable LockStep steps;
     // Guarded by this.
     private final Set<Socket> sockets = new HashSet<>();
     private boolean isDown;
@@ -39,7 +41,12 @@ public final class Relay implements AutoCloseable {
 
     /// As [#Relay(int)], but bytes take at least `delay` in each direction. Those that follow are in flight meanwhile, as on a long wire.
     public Relay(int target, Duration delay) throws IOException {
+        this(target, delay, null);
+    }
+
+    Relay(int target, Duration delay, @Nullable LockStep steps) throws IOException {
         this.target = target;
+        this.steps = steps;
         this.delay = delay;
         listener = new ServerSocket(0, 128, InetAddress.getLoopbackAddress());
         Thread.ofPlatform().daemon().name("relay").start(this::acceptAll);
@@ -111,11 +118,11 @@ public final class Relay implements AutoCloseable {
             return;
         }
         sockets.addAll(List.of(near, far));
-        Thread.ofPlatform().daemon().name("relay-out").start(() -> carry(near, far));
-        Thread.ofPlatform().daemon().name("relay-back").start(() -> carry(far, near));
+        Thread.ofPlatform().daemon().name("relay-out").start(() -> carry(near, far, false));
+        Thread.ofPlatform().daemon().name("relay-back").start(() -> carry(far, near, true));
     }
 
-    private void carry(Socket from, Socket to) {
+    private void carry(Socket from, Socket to, boolean isResponse) {
         byte[] buffer = new byte[BUFFER_BYTES];
         // Closing it delivers what is still in flight.
         try (ScheduledExecutorService wire = Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory())) {
@@ -124,10 +131,10 @@ public final class Relay implements AutoCloseable {
             for (int count = from.getInputStream().read(buffer); count >= 0; count = from.getInputStream().read(buffer)) {
                 carriedBytes = awaitRelease(carriedBytes + count);
                 LockSupport.parkNanos(reserve(count));
-                if (delay.isZero()) {
+                if (delay.isZero() && steps == null) {
                     to.getOutputStream().write(buffer, 0, count);
                 } else {
-                    deliverLater(wire, Arrays.copyOf(buffer, count), to);
+                    deliverLater(wire, Arrays.copyOf(buffer, count), to, isResponse);
                 }
             }
         } catch (IOException _) {
@@ -138,8 +145,12 @@ public final class Relay implements AutoCloseable {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The other direction notices a socket that has failed.
-    private void deliverLater(ScheduledExecutorService wire, byte[] bytes, Socket to) {
+    private void deliverLater(ScheduledExecutorService wire, byte[] bytes, Socket to, boolean isResponse) {
+        long round = steps == null ? 0 : steps.note(bytes.length, isResponse);
         wire.schedule(() -> {
+            if (steps != null) {
+                steps.await(round);
+            }
             to.getOutputStream().write(bytes);
             return bytes;
         }, delay.toNanos(), TimeUnit.NANOSECONDS);
