@@ -67,8 +67,8 @@ import org.jspecify.annotations.Nullable;
 /// entry that is replaced, computed or merged lives as long as one that is put. The time is the node's, as the session knows it:
 /// when its instant comes an entry is absent for all operations and iterators of a handle, but two clients may disagree about it
 /// for the sum of their [Session#clockUncertainty()]. The time counts from the call. What has expired takes memory, and counts
-/// in [#mappingCount()], until it is replaced or a janitor removes it: a role that the open, writable handles take in turn. A handle
-/// that has neither written nor read such entries checks for them at growing intervals, at most 32 janitor pauses apart.
+/// in [#mappingCount()], until it is replaced or removed in the background. The node does that, unless it is older than 0.6.0 or the map
+/// spreads over a cluster without partitions. There, and if they work one-sidedly, writable handles take turns at it.
 ///
 /// Over TCP and shared memory, an operation on one key is by default a call, which takes one round trip. A map with events or replicas is
 /// written by calls on any link. The one-sided path takes these round trips,

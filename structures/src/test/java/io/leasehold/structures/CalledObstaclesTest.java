@@ -17,6 +17,8 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.structures.internal.client.map.engine.JanitorSchedule;
+import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.Memories;
@@ -201,13 +203,15 @@ final class CalledObstaclesTest {
     }
 
     @Test
-    void aHandleThatClosesWaitsToAnnounceEntriesThatExpire() {
-        var map = map(OPTIONS.withJanitorPause(Duration.ofHours(1)));
-        map.set(1, 1, Duration.ofHours(1));
+    void aJanitorThatStopsWaitsToAnnounceEntriesThatExpire() {
+        map(OPTIONS).set(1, 1, Duration.ofHours(1));
+        MapEngine<Integer, Integer> engine = MapEngine.of(MapContext.open("map",
+                Memories.open(calling, "map", MapRoot.bytes(0), Protection.STRUCTURE, LeaseTerms.DEFAULT), OPTIONS, Codec.INT, Codec.INT),
+                AccessPath.CALLS);
         MapContext<Integer, Integer> janitor = oneSided();
         CompletableFuture<Void> closing;
         try (Exclusive _ = janitor.memory().exclusive(janitor.root().janitorAddress(), MapRoot.JANITOR_BYTES, LONG)) {
-            closing = startInVain(map::close);
+            closing = startInVain(() -> new JanitorSchedule().handOver(engine));
         }
 
         assertThat(closing).succeedsWithin(LONG);

@@ -95,7 +95,7 @@ final class CalledUpkeepTest {
     }
 
     @Test
-    void aHandleThatOnlyReadsFindsWhatHasExpired_andRemovesItWithoutALease() {
+    void whatHasExpiredGoesWithoutALease() {
         try (var writer = called.map("map", Codec.INT, Codec.INT).options(CLEANING.withJanitorPause(Duration.ZERO)).open()) {
             writer.putAll(Maps.toMap(IntStream.range(0, 3000).boxed().toList(), key -> key), Duration.ofMillis(1));
             writer.set(-1, 0);

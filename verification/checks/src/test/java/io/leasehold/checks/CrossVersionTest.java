@@ -25,6 +25,7 @@ import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.Child;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.GroupMoves;
 import io.leasehold.structures.Leasehold;
@@ -112,6 +113,16 @@ final class CrossVersionTest {
             assertThat(listed.counter("early").open().get()).isEqualTo(7);
             listed.counter("late").open().set(8);
             assertThatIllegalStateException().isThrownBy(single.counter("late")::open).withMessageContaining("List all nodes");
+        }
+    }
+
+    @Test
+    void aHandleThatCallsAReleasedNodeRemovesExpiredEntriesItself() throws Exception {
+        try (TestCluster nodes = Version.start(List.of(Version.V0_5_0))) {
+            RemoteHashMap<Integer, Integer> map = nodes.connect().map("map", Codec.INT, Codec.INT).path(AccessPath.CALLS).open();
+            map.set(1, 1);
+            map.set(2, 2, Duration.ofMillis(1));
+            Await.until(Duration.ofSeconds(60), "only the lasting entry counts", () -> map.size() == 1);
         }
     }
 

@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,7 @@ final class HeapUpkeep {
     private long surveyedNanos;
     private long lastSweep;
     private int shuffles;
+    private Consumer<NodeHeap> onWriterLeft = _ -> { };
 
     private record Writer(NodeHeap heap, long serial) {
     }
@@ -88,6 +90,11 @@ final class HeapUpkeep {
         this.clock = clock;
         smallBytes = Math.max(SMALL_BYTES, memoryBytes / SMALL_PART);
         surveyedNanos = clock.getAsLong();
+    }
+
+    /// Sets what learns that a client has stopped writing a heap one-sidedly. The heap may be destroyed already.
+    void whenWriterLeaves(Consumer<NodeHeap> action) {
+        onWriterLeft = action;
     }
 
     Reply addWriter(NodeSession session, NodeHeap heap, long number) throws RefusedException {
@@ -115,6 +122,7 @@ final class HeapUpkeep {
 
     private void remove(Writer writer, boolean isClean) {
         writer.heap.users().removeWriter(writer.serial, isClean);
+        onWriterLeft.accept(writer.heap);
         // The sweeper writes too, and must not cause its own next sweep.
         if (heaps.containsKey(writer.heap.id()) && !sweeps.containsKey(writer.heap)) {
             changed.add(writer.heap);
@@ -154,6 +162,7 @@ final class HeapUpkeep {
             }
             if (heap.users().removeSession(session.id)) {
                 heap.offerUnused();
+                onWriterLeft.accept(heap);
             }
         }
     }

@@ -105,6 +105,7 @@ public final class NodeControl implements ControlLoop.Turns {
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
         authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, timerQueue);
+        memory.upkeep().whenWriterLeaves(authoriser::inspectSoon);
         memory.onIdentify(new UnusedLocks(memory, timerQueue, clock, wallClock)::opened);
         views = new ViewDesk(new ViewDesk.Host(options, setup.mapsReads, setup.systemClock, fabric, memory.memory(), loop::tell,
                 timerQueue, chance.nextLong()), authoriser);

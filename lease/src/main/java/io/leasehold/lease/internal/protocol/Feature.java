@@ -54,7 +54,9 @@ public enum Feature {
     /// The node gives views of its heaps to readers on its host.
     VIEWS(22),
     /// The node tells who holds a lock.
-    LOCK_HOLDERS(23);
+    LOCK_HOLDERS(23),
+    /// The resident engine removes the expired entries of its maps by itself.
+    EXPIRY(24);
 
     private final int bit;
 
@@ -68,7 +70,7 @@ public enum Feature {
         for (Feature feature : values()) {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
-                case RESIDENT, COMPLETE_CALLS -> hasEngine;
+                case RESIDENT, COMPLETE_CALLS, EXPIRY -> hasEngine;
                 case STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;

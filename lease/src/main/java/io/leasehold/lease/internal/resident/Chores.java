@@ -12,6 +12,9 @@ public interface Chores {
     /// Runs a chore when the node's clock has reached `nanos`, in place of the one that was to come.
     void runAt(long nanos, Runnable chore);
 
+    /// Has the node take back the memory that the chores have freed, and end the engine if nothing needs it any more.
+    void rest();
+
     /// As [ResidentMemory#tryReserve] for data, within a chore. Only this lets a chore's heap grow for data, by a short chunk.
     boolean tryReserveFresh(int lengthBytes);
 

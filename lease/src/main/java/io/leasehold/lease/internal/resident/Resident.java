@@ -15,6 +15,10 @@ public interface Resident {
         return false;
     }
 
+    /// Looks for work that a one-sided writer has left behind. It runs as a [chore][Chores].
+    default void inspect() {
+    }
+
     /// Ends it, after its last client.
     default void close() {
     }

@@ -23,6 +23,9 @@ public interface ResidentCaller extends Caller {
     /// Whether the node offers `Feature.COMPLETE_CALLS`.
     boolean isComplete();
 
+    /// Whether the node offers `Feature.EXPIRY`.
+    boolean removesExpired();
+
     /// The way to read the heap without the node's processor.
     HeapViewer viewer();
 

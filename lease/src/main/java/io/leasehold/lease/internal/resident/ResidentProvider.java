@@ -21,6 +21,9 @@ public interface ResidentProvider {
     /// Whether clients may want a [view][HeapView] of a heap with such a root, so that it should consist of whole pages.
     boolean isViewed(long rootBytes);
 
+    /// Whether a heap with such a root may need an [inspection][Resident#inspect] after a one-sided writer has left it.
+    boolean isInspected(long rootBytes);
+
     /// A new instance of the provider on the class path, if there is one.
     static @Nullable ResidentProvider load() {
         return ServiceLoader.load(ResidentProvider.class, ResidentProvider.class.getClassLoader()).findFirst().orElse(null);

@@ -389,4 +389,10 @@ final class RecordedControlProtocolTest {
         assertRecorded(new ControlMessage.ReadHolder("a"), "044c3b00130000000807060504030201" + "010061");
         assertThat(Feature.decode(new byte[] {0, 0, -128})).containsExactly(Feature.LOCK_HOLDERS);
     }
+
+    @Test
+    void theOfferToRemoveExpiredEntriesKeepsItsBit() {
+        assertThat(Feature.decode(new byte[] {0, 0, 0, 1})).containsExactly(Feature.EXPIRY);
+        assertThat(Feature.decode(Feature.encode(false, true, false))).contains(Feature.EXPIRY);
+    }
 }

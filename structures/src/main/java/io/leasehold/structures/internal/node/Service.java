@@ -29,7 +29,11 @@ public interface Service {
         throw new UnsupportedOperationException();
     }
 
-    /// Whether it has state on the Java heap, which the node then keeps for as long as the structure lives.
+    /// See [io.leasehold.lease.internal.resident.Resident#inspect].
+    default void inspect() {
+    }
+
+    /// Whether it has state on the Java heap now, which the node then keeps without a client.
     default boolean isStateful() {
         return false;
     }

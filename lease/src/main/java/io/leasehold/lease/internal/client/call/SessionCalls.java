@@ -160,6 +160,11 @@ public final class SessionCalls {
         }
 
         @Override
+        public boolean removesExpired() {
+            return connector.isOffered(Feature.EXPIRY);
+        }
+
+        @Override
         public HeapViewer viewer() {
             return views.viewerOf(allocation);
         }

@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
@@ -34,10 +35,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it, or for good if
-/// that is stateful. Only the control thread uses this class, except for [#providerName], [#reviewSoon] and [#endSoonIfIdle].
+/// Decides which sessions may call the resident engine of which heap. A heap has an engine while a session uses it, while the
+/// engine is stateful, and for an inspection. Only the control thread uses this class, except for [#providerName], [#reviewSoon] and
+/// [#endSoonIfIdle].
 ///
 /// The control thread asks the policy again after each term, so a call neither waits for it nor reads a clock.
 public final class EngineAuthoriser {
@@ -84,6 +87,7 @@ public final class EngineAuthoriser {
     private final Map<NodeSession, SessionPermits> bySession = new HashMap<>();
     private final Map<NodeHeap, Engine> engines = new LinkedHashMap<>();
     private final Set<NodeHeap> viewed = new HashSet<>();
+    private final Inspections inspections;
 
     public EngineAuthoriser(NodeOptions options, long epoch, NodeFabric fabric, Heaps heaps, Executor controlThread,
             TimerQueue<Runnable> timerQueue) {
@@ -95,7 +99,9 @@ public final class EngineAuthoriser {
         this.controlThread = controlThread;
         this.timerQueue = timerQueue;
         choresHost = new EngineChores.Host(controlThread,
-                MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), timerQueue, heaps, options.clock());
+                MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), timerQueue, heaps, options.clock(),
+                this::rest);
+        inspections = new Inspections(choresHost, this::inspectionOf);
     }
 
     /// The name of the node's resident engine, or `null` if it has none.
@@ -140,7 +146,7 @@ public final class EngineAuthoriser {
 
     /// Keeps a heap's engine until [#releaseViewed], since its lock notes what the node reuses. Returns `null` if there is no room for it.
     public @Nullable EngineHeapLock keepViewed(NodeSession session, NodeHeap heap) {
-        Engine engine = engineOf(of(session), heap);
+        Engine engine = engineOf(of(session).payer(), heap);
         if (engine == null) {
             return null;
         }
@@ -161,11 +167,32 @@ public final class EngineAuthoriser {
     }
 
     private boolean isUnused(NodeHeap heap, Engine engine) {
-        return engine.permits.isEmpty() && !engine.resident.isStateful() && !viewed.contains(heap);
+        return engine.permits.isEmpty() && !engine.resident.isStateful() && !viewed.contains(heap) && !inspections.isAt(heap);
     }
 
-    private @Nullable Engine engineOf(SessionPermits owner, NodeHeap heap) {
-        if (provider != null && !engines.containsKey(heap) && !owner.payer().budget().isExhausted()) {
+    /// Has the engine look through a heap that a one-sided writer has left, since it has not seen that writer's changes.
+    public void inspectSoon(NodeHeap heap) {
+        if (provider != null && heap.equals(heaps.findHeap(heap.id())) && provider.isInspected(heap.root().lengthBytes())) {
+            inspections.add(heap);
+        }
+    }
+
+    private @Nullable BooleanSupplier inspectionOf(NodeHeap heap) {
+        Engine engine = engineOf(heap.root().account().payer(), heap);
+        return engine == null ? null : () -> engine.chores.run(engine.resident::inspect);
+    }
+
+    private void rest(NodeHeap heap) {
+        Engine engine = engines.get(heap);
+        if (engine != null && isUnused(heap, engine)) {
+            detach(heap);
+        } else if (engine != null && engine.permits.stream().noneMatch(EnginePermit::isWriter)) {
+            heap.recallResident();
+        }
+    }
+
+    private @Nullable Engine engineOf(Payer payer, NodeHeap heap) {
+        if (provider != null && !engines.containsKey(heap) && !payer.budget().isExhausted()) {
             engines.put(heap, attach(provider, heap));
         }
         return engines.get(heap);
@@ -183,12 +210,14 @@ public final class EngineAuthoriser {
 
     /// Ends the engine of a heap that is about to be destroyed.
     public void discard(NodeHeap heap) {
+        inspections.remove(heap);
         endAll(heap);
         detach(heap);
     }
 
     /// Ends all engines.
     void close() {
+        inspections.close();
         List.copyOf(engines.keySet()).forEach(this::discard);
     }
 
@@ -212,7 +241,7 @@ public final class EngineAuthoriser {
                 || owner.permits().size() == PERMITS_MAX || !permissions.mayOpen(owner.session, heap.target())) {
             return;
         }
-        Engine engine = engineOf(owner, heap);
+        Engine engine = engineOf(owner.payer(), heap);
         if (engine == null) {
             return;
         }

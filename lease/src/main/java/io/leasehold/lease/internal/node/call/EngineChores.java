@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Runs the chores of one engine, as a guest of the node's own. Thread-safe.
@@ -38,8 +39,9 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     /// What the engines of a node share.
     ///
     /// @param worker runs one job after the other
+    /// @param onRest does [Chores#rest] on the control thread
     record Host(Executor controlThread, Executor worker, TimerQueue<Runnable> timerQueue, EngineAuthoriser.Heaps heaps,
-            LongSupplier clock) {
+            LongSupplier clock, Consumer<NodeHeap> onRest) {
     }
 
     EngineChores(NodeHeap heap, EngineHeapLock residence, long firstAddress, Host host) {
@@ -91,6 +93,11 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
                 runAt(host.clock.getAsLong() + RETRY_NANOS, chore);
             }
         });
+    }
+
+    @Override
+    public void rest() {
+        host.controlThread.execute(() -> host.onRest.accept(heap));
     }
 
     @Override

@@ -114,6 +114,11 @@ public final class CallLink {
         return route != null && route.isComplete;
     }
 
+    /// Whether calls are the attachment's path, and its node removes expired entries by itself.
+    public boolean leavesExpiryToNode() {
+        return route != null && isChosen && route.caller.removesExpired();
+    }
+
     /// Whether calls are the attachment's path.
     public boolean isChosen() {
         return isChosen;

@@ -36,6 +36,7 @@ public final class ResidentMap {
     private static final int CACHED_SLOTS = 8192;
     /// The engine keeps no copy of a longer block, unless the map is managed.
     private static final int READ_BYTES_MAX = 32 << 10;
+    private static final int RESIZE_STEPS_MAX = 4;
     private static final byte[] NO_SOURCE = {};
     private static final int NONE = -1;
     private static final int RACED = -2;
@@ -57,6 +58,7 @@ public final class ResidentMap {
     private @Nullable Prefetcher prefetcher;
     private @Nullable ResidentScan scan;
     private int removals;
+    private boolean hasMetResize;
     private boolean readsLongValues;
 
     private byte[] source = NO_SOURCE;
@@ -489,6 +491,7 @@ public final class ResidentMap {
     public Expired expire(long suffix, LongPredicate isPast, @Nullable LongPredicate remover) {
         hash = suffix;
         ResidentSubtable table = resizer().read(suffix);
+        hasMetResize = table.hasBegun();
         int entries = 0;
         int removed = 0;
         try {
@@ -504,6 +507,23 @@ public final class ResidentMap {
             // The entries behind a damaged one stay, as they do when a client meets it.
         }
         return new Expired(table.depth, entries, removed);
+    }
+
+    /// Whether the last [#expire] has met a split or merge, whose frozen entries it had to pass over.
+    boolean hasMetResize() {
+        return hasMetResize;
+    }
+
+    /// Finishes that split or merge, unless its client still holds it or the memory is lacking.
+    void finishResize() {
+        try {
+            // A step may only reserve memory, which the node takes back before the next pass.
+            for (int steps = 0; steps < RESIZE_STEPS_MAX && resizer().read(hash).hasBegun(); steps++) {
+                resizer().finish(hash);
+            }
+        } catch (Declined _) {
+            // The next pass meets it again.
+        }
     }
 
     private boolean hasExpired(long entry, LongPredicate isPast) {

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.cache.ManagedMap;
 import io.leasehold.structures.internal.node.cache.ManagedService;
+import io.leasehold.structures.internal.node.map.ResidentJanitor;
 import io.leasehold.structures.internal.node.map.ResidentMap;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Action;
@@ -37,6 +38,8 @@ public final class MapService implements Service {
     private final ResidentMemory memory;
     private final ResidentMap map;
     private final @Nullable ManagedMap managed;
+    /// It stays idle in a managed map, which has an index of its expiry times.
+    private final ResidentJanitor janitor;
     // The call at hand.
     private ByteBuffer operations = NO_OPERATIONS;
     private boolean mayWrite;
@@ -65,6 +68,17 @@ public final class MapService implements Service {
         this.memory = memory;
         this.map = map;
         this.managed = managed;
+        janitor = new ResidentJanitor(memory, map);
+    }
+
+    @Override
+    public void inspect() {
+        janitor.inspect();
+    }
+
+    @Override
+    public boolean isStateful() {
+        return janitor.hasWork();
     }
 
     /// A managed map counts its reads, and evicts by them.
@@ -244,6 +258,9 @@ public final class MapService implements Service {
     }
 
     private void setValue(long expiry) {
+        if (expiry != 0) {
+            janitor.note(expiry);
+        }
         map.value(operation.source, operation.valueAt, operation.valueBytes, expiry);
     }
 

@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.node.map.ResidentDirectory;
 import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
@@ -50,6 +51,20 @@ record ResidentRoot(ResidentMemory memory) {
         memory.read(memory.root(), root, 0, root.length);
         ByteBuffer.wrap(root).order(ByteOrder.nativeOrder()).putLong(format);
         return root;
+    }
+
+    /// Whether the heap holds all of a map that clients may write one-sidedly. One that spreads over a cluster has epochs behind its root.
+    boolean isPlainMapOfOneNode() {
+        long format = memory.word(memory.root());
+        if (format != MapRoot.MAGIC && format != MapRoot.UPGRADED_MAGIC) {
+            return false;
+        }
+        try {
+            MapRoot root = decodeMap(MemorySegment.ofArray(Arrays.copyOf(read(), StructureCalls.ROOT_BYTES_MAX)));
+            return memory.rootBytes() < MapRoot.bytes(root.rootDepth()) + Memory.EPOCHS_BYTES;
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
     }
 
     private void create(ByteBuffer creation) {

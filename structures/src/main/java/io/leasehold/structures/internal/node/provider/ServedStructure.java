@@ -64,6 +64,13 @@ final class ServedStructure implements Resident {
     }
 
     @Override
+    public void inspect() {
+        if (root.isPlainMapOfOneNode() && openAsStored()) {
+            Objects.requireNonNull(service).inspect();
+        }
+    }
+
+    @Override
     public void close() {
         buffers.close();
         readers.close();

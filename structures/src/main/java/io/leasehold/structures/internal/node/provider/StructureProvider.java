@@ -46,6 +46,11 @@ public final class StructureProvider implements ResidentProvider {
         return isMapRoot(rootBytes) || isMapRoot(rootBytes - Memory.EPOCHS_BYTES);
     }
 
+    @Override
+    public boolean isInspected(long rootBytes) {
+        return isMapRoot(rootBytes);
+    }
+
     private static boolean isMapRoot(long bytes) {
         return IntStream.rangeClosed(0, HashBits.DEPTH_MAX).anyMatch(depth -> MapRoot.bytes(depth) == bytes);
     }

@@ -13,10 +13,13 @@ import java.lang.System.Logger.Level;
 import java.lang.ref.WeakReference;
 import java.util.Optional;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Ticks a handle's [JanitorSchedule] on the shared timer, and takes a thread only for a tick that has work. Thread-safe.
+///
+/// It does not start while the handle leaves all to a node that removes expired entries by itself.
 public final class JanitorTimer<K, V> implements AutoCloseable {
     private static final Logger LOG = System.getLogger(JanitorTimer.class.getName());
 
@@ -26,14 +29,31 @@ public final class JanitorTimer<K, V> implements AutoCloseable {
     /// A handle whose map is gone has no work, unless another takes its place.
     private volatile @Nullable Handle<MapEngine<K, V>> gone;
     private volatile @Nullable Future<?> timer;
+    private final AtomicBoolean hasStarted = new AtomicBoolean();
     private volatile boolean isClosed;
 
-    /// Starts ticking, unless the map's options leave the janitor's work to other handles.
+    /// Starts ticking, unless the map's options leave the janitor's work to other handles, or the node does it.
     public JanitorTimer(EngineRunner<MapEngine<K, V>> calls) {
         this.calls = calls;
         pauseNanos = context().options().janitorPause().toNanos();
         isClosed = pauseNanos == 0;
-        tickLater();
+        follow();
+    }
+
+    /// Looks at the present handle, which for a partition that has moved is one at another node.
+    public void follow() {
+        // The session keeps the engine, which must not keep a handle that the program has dropped.
+        WeakReference<JanitorTimer<K, V>> self = new WeakReference<>(this);
+        context().expiry().onFirstWrite(() -> Optional.ofNullable(self.get()).ifPresent(JanitorTimer::start));
+        if (!calls.handle().engine().link().leavesExpiryToNode() || context().expiry().hasWritten()) {
+            start();
+        }
+    }
+
+    private void start() {
+        if (hasStarted.compareAndSet(false, true)) {
+            tickLater();
+        }
     }
 
     private MapContext<K, V> context() {
@@ -45,9 +65,9 @@ public final class JanitorTimer<K, V> implements AutoCloseable {
         schedule.checkSoon();
     }
 
-    /// Whether it still ticks. It stops when the handle or its session is closed, and when the map is gone for good.
+    /// Whether it ticks. It stops when the handle or its session is closed, and when the map is gone for good.
     public boolean isTicking() {
-        return !isClosed;
+        return hasStarted.get() && !isClosed;
     }
 
     private void tickLater() {

@@ -210,7 +210,9 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
                 found = tryAttach(shared.mover.locate(index, recreates));
             }
             shared.outages.remove(cell().node());
-            map = Objects.requireNonNullElseGet(map, () -> new DirectMap<>(this));
+            DirectMap<K, V> entries = Objects.requireNonNullElseGet(map, () -> new DirectMap<>(this));
+            entries.followHandle();
+            map = entries;
             current = found;
             return found;
         } catch (NoSuchNameException e) {

@@ -13,6 +13,8 @@ public final class ExpiryClock {
     private volatile LongSupplier nodeNanos;
     private final AtomicLong latest;
     private volatile boolean isInUse;
+    private volatile boolean hasWritten;
+    private volatile Runnable onFirstWrite = () -> { };
 
     /// @param nodeNanos `Memory.nodeClock()`
     ExpiryClock(LongSupplier nodeNanos) {
@@ -28,6 +30,16 @@ public final class ExpiryClock {
     /// Whether this client has written or read an entry that expires.
     public boolean isInUse() {
         return isInUse;
+    }
+
+    /// Whether this client has written such an entry one-sidedly, so that the node has not seen it.
+    public boolean hasWritten() {
+        return hasWritten;
+    }
+
+    /// Sets what runs when [#hasWritten] becomes true. It runs within that write, so it must not block.
+    public void onFirstWrite(Runnable action) {
+        onFirstWrite = action;
     }
 
     public long now() {
@@ -57,6 +69,10 @@ public final class ExpiryClock {
             return NEVER;
         }
         note();
+        if (!hasWritten) {
+            hasWritten = true;
+            onFirstWrite.run();
+        }
         long instant = now() + lifeNanos;
         return instant == NEVER ? 1 : instant;
     }

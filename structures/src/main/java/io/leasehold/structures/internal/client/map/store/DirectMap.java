@@ -300,6 +300,11 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         }
     }
 
+    /// See [JanitorTimer#follow()].
+    public void followHandle() {
+        janitor.follow();
+    }
+
     public void stopJanitor() {
         janitor.close();
     }
