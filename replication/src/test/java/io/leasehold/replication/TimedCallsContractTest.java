@@ -48,6 +48,7 @@ import java.lang.reflect.Modifier;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -460,6 +461,9 @@ final class TimedCallsContractTest {
             for (CompletableFuture<Boolean> loop : calls.stream().map(call -> inBackground(() -> untilUnavailable(call))).toList()) {
                 assertThat(loop.join()).isTrue();
             }
+            // A take that reached the old leader may end in doubt after its loop, and then only `close` can tell.
+            assertThat(Arrays.asList(catchThrowable(polled::close), catchThrowable(async::close)))
+                    .allMatch(failure -> failure == null || failure instanceof OutcomeUnknownException);
         }
     }
 
