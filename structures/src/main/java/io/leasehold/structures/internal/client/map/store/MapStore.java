@@ -56,6 +56,13 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
     default void endLoads() {
     }
 
+    /// Has the nodes end the loads and remove every entry, so that no key or value travels. The caller clears the near cache.
+    ///
+    /// @return false if the caller has to remove the entries that are left itself, as at the nodes of earlier releases
+    default boolean clearAtNodes() {
+        return false;
+    }
+
     /// Forgets all that the near cache has, and what the reads that are under way would add.
     void clearNearCache();
 

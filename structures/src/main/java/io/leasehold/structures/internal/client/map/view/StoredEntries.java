@@ -214,7 +214,15 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     }
 
     public void clear() {
-        boolean _ = removeByScan(() -> deleteAll(store.get().scan()) > 0);
+        MapStore<K, V> map = store.get();
+        try {
+            if (!map.clearAtNodes()) {
+                map.endLoads();
+                deleteAll(map.scan());
+            }
+        } finally {
+            map.clearNearCache();
+        }
     }
 
     /// As [#clear], for one partition of a cache.
