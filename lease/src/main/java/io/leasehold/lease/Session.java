@@ -116,17 +116,25 @@ public final class Session implements AutoCloseable {
 
     /// As [#connect(Cluster, SessionOptions)], with TLS: see [#connect(EndpointAddress, SessionOptions, Tls)].
     public static Session connect(Cluster cluster, SessionOptions options, Tls tls) {
-        return connect(new ClusterNodes(cluster.seeds(), RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS));
+        return connect(new ClusterNodes(cluster.seeds(), RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS), false);
+    }
+
+    /// As [#connect(Cluster, SessionOptions, Tls)], for a client that is about to open structures. It connects to several nodes at once.
+    ///
+    /// @hidden
+    @InternalApi
+    public static Session connectAhead(Cluster cluster, SessionOptions options, Tls tls) {
+        return connect(new ClusterNodes(cluster.seeds(), RdmaDevice.open(options.device(), tls), true, options, RANDOM_IDS), true);
     }
 
     /// Connects to the nodes of a cluster through a device that the caller owns and that other sessions may share.
     public static Session connect(RdmaDevice device, Cluster cluster, SessionOptions options) {
-        return connect(new ClusterNodes(cluster.seeds(), device, false, options, RANDOM_IDS));
+        return connect(new ClusterNodes(cluster.seeds(), device, false, options, RANDOM_IDS), false);
     }
 
-    private static Session connect(ClusterNodes nodes) {
+    private static Session connect(ClusterNodes nodes, boolean connectsAhead) {
         try {
-            nodes.connectAny();
+            nodes.connectAny(connectsAhead);
             return new Session(nodes);
         } catch (RuntimeException e) {
             nodes.close();

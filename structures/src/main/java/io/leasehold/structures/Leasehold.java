@@ -440,7 +440,7 @@ public final class Leasehold implements AutoCloseable {
         }
 
         private Leasehold connectTo(Cluster cluster) {
-            return start((chosen, secured) -> Session.connect(cluster, chosen, secured), cluster, () -> { });
+            return start((chosen, secured) -> Session.connectAhead(cluster, chosen, secured), cluster, () -> { });
         }
 
         /// Starts a node in this process, which ends with the client.

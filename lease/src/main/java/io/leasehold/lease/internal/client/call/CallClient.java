@@ -102,6 +102,13 @@ final class CallClient {
         timeouts = new CallTimeouts(this::calls, clock);
     }
 
+    /// Connects in the background, unless it has a pipe or is getting one. If that fails, the first call tries again.
+    void connectAhead() {
+        if (line == null && hasLeader.compareAndSet(false, true)) {
+            WORKER.start(this::work);
+        }
+    }
+
     /// Comes before a call of the engine that the node may hold back. Its caller may lead meanwhile, so others must send by themselves.
     void beginHold() {
         holds.incrementAndGet();

@@ -63,6 +63,13 @@ public final class SessionCalls {
         return new Target(allocation, connector.entrance(nodeEpoch), views);
     }
 
+    /// Connects in the background the streams that cost the node no thread while they are unused. Other links have no round trip to save.
+    public void connectAhead() {
+        if (connector.hasStreams() && connector.isOverTcp() && connector.isOffered(Feature.RESIDENT)) {
+            engine.connectAhead();
+        }
+    }
+
     /// How many calls the session has started.
     public long started() {
         return started.sum();

@@ -54,6 +54,8 @@ public final class ControlCall {
     long id;
     /// Whether it was sent, once at least.
     boolean sent;
+    /// Where it was sent last.
+    @Nullable ControlLine line;
     /// The client's clock just before it was first sent, and when the reply was taken; only if it [#exchangesClocks].
     public long sentNanos;
     public long receivedNanos;

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.protocol.ControlCodec;
+import io.leasehold.lease.internal.protocol.ControlMessage.Beat;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.KeyRequest;
@@ -141,10 +142,17 @@ public final class ControlChannel {
     /// @throws io.leasehold.rdma.RdmaException if there is no connection by `deadlineNanos`
     /// @throws NodeUnavailableException if the node does not answer
     public Welcome open(Hello hello, long deadlineNanos) {
+        return open(hello, List::of, deadlineNanos);
+    }
+
+    /// As [#open(Hello, long)], for a new channel, and starts further calls right behind the introduction.
+    ///
+    /// @param followers runs when the node's features are known. The node must serve these calls without a session, since it may refuse one.
+    public Welcome open(Hello hello, Supplier<List<ControlCall>> followers, long deadlineNanos) {
         closeLines();
         ControlLine fresh = source.connect(deadlineNanos);
         ControlCall call = new ControlCall("introduction", hello, deadlineNanos, null);
-        if (!introduce(fresh, call)) {
+        if (!introduce(fresh, call, followers.get())) {
             fresh.close();
             throw state.exception(call.operation());
         }
@@ -168,7 +176,7 @@ public final class ControlChannel {
         }
     }
 
-    private boolean introduce(ControlLine fresh, ControlCall call) {
+    private boolean introduce(ControlLine fresh, ControlCall call, List<ControlCall> followers) {
         lock.lock();
         try {
             if (closed) {
@@ -177,6 +185,10 @@ public final class ControlChannel {
             line = fresh;
             places.put(ControlPlaces.HELLO, call);
             send(fresh, ControlPlaces.HELLO, call);
+            if (!followers.isEmpty()) {
+                followers.forEach(places::add);
+                places.fill((place, follower) -> send(fresh, place, follower));
+            }
             ring(fresh);
             return true;
         } finally {
@@ -193,7 +205,11 @@ public final class ControlChannel {
             ControlLine now = line;
             if (now != null) {
                 ready = true;
-                places.forEachOnTheWay((place, call) -> send(now, place, call));
+                places.forEachOnTheWay((place, call) -> {
+                    if (!now.equals(call.line)) {
+                        send(now, place, call);
+                    }
+                });
                 fill(now);
             }
             return now != null;
@@ -312,8 +328,9 @@ public final class ControlChannel {
     }
 
     private void begin(List<ControlCall> calls) {
-        // The roster is polled in the background, and is no part of any operation.
-        exchanges.add(calls.size() == 1 && QueriedNode.asks(calls.getFirst().request()) ? 0 : 1);
+        // The roster is polled and the clock is probed in the background, as no part of any operation.
+        Request first = calls.getFirst().request();
+        exchanges.add(QueriedNode.asks(first) || first instanceof Beat ? 0 : 1);
         for (ControlCall call : calls) {
             state.holdings().sending(call.request());
         }
@@ -365,6 +382,15 @@ public final class ControlChannel {
             giveUp(call);
         }
         return call.reply();
+    }
+
+    /// Waits for the answer of type `expected` of a call that was started.
+    public <R extends Reply> R expect(ControlCall call, Class<R> expected) {
+        Reply reply = refuse(call, answer(call));
+        if (expected.isInstance(reply)) {
+            return expected.cast(reply);
+        }
+        throw unexpected(call, reply);
     }
 
     /// The reply, unless it is a refusal.
@@ -485,6 +511,7 @@ public final class ControlChannel {
             call.sent = true;
             call.sentNanos = call.exchangesClocks() ? clock.localNanos() : 0;
         }
+        call.line = now;
         try {
             now.add(place, call.id, call.toSend());
         } catch (IllegalArgumentException e) {

@@ -5,6 +5,9 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadRoster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.rdma.EndpointAddress;
@@ -124,7 +127,10 @@ public final class ClusterBinding {
             }
             return new Verdict(Optional.empty(), true);
         }
-        Standing standing = node.standing();
+        return learnFrom(node, node.standing());
+    }
+
+    private Verdict learnFrom(QueriedNode node, Standing standing) {
         Optional<String> objection = objection(node.address(), standing);
         if (objection.isPresent()) {
             return Verdict.refusing(objection);
@@ -306,21 +312,25 @@ public final class ClusterBinding {
         }
 
         @Override
+        public List<Request> questions() {
+            return List.of(new ReadStanding(), new ReadRoster(0));
+        }
+
+        @Override
         public void admit(QueriedNode node) {
-            requireId(node);
-            binding.learnFrom(node).objection().ifPresent(objection -> {
+            Verdict verdict = node.offers(Feature.STANDING) ? binding.learnFrom(node, requireId(node)) : binding.learnFrom(node);
+            verdict.objection().ifPresent(objection -> {
                 throw NodeUnavailableException.of(objection, null);
             });
         }
 
         /// A durable node without an id may be about to found another cluster, and it would not end the session then.
-        private void requireId(QueriedNode node) {
-            if (binding.id != 0 && node.offers(Feature.STANDING)) {
-                Standing standing = node.standing();
-                if (standing.isDurable() && standing.cluster() == 0) {
-                    throw NodeUnavailableException.of("the node at " + node.address() + " has not joined a cluster yet", null);
-                }
+        private Standing requireId(QueriedNode node) {
+            Standing standing = node.standing();
+            if (binding.id != 0 && standing.isDurable() && standing.cluster() == 0) {
+                throw NodeUnavailableException.of("the node at " + node.address() + " has not joined a cluster yet", null);
             }
+            return standing;
         }
 
         @Override

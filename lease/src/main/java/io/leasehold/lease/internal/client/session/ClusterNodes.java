@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
+import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,8 +108,16 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     }
 
     /// Binds to the cluster of most nodes, connects to one of them, and starts the timers.
-    public void connectAny() {
-        Comparator<Integer> silentLast = Comparator.comparing(elect()::contains);
+    ///
+    /// @param connectsAhead whether it connects to the other nodes that have voted too, in the background, and prepares for calls there.
+    ///        Opening a structure is likely to need them, and a session that stays unused ends as idle.
+    public void connectAny(boolean connectsAhead) {
+        List<Integer> silent = elect();
+        if (connectsAhead) {
+            numbers().stream().limit(Election.VOTERS_MAX).filter(node -> !silent.contains(node) && seemsWell(node))
+                    .forEach(node -> Threads.upkeep("leasehold-connect").start(() -> connectAhead(node)));
+        }
+        Comparator<Integer> silentLast = Comparator.comparing(silent::contains);
         NodeUnavailableException failure = null;
         Set<Integer> tried = new HashSet<>();
         // An attempt may reveal that the nodes have other numbers.
@@ -126,6 +135,14 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         }
         throw failure != null ? failure
                 : NodeUnavailableException.of("the cluster has no memory node yet; start one, or await it with Cluster.await", null);
+    }
+
+    private void connectAhead(int node) {
+        try {
+            life(node).current().connectCalls();
+        } catch (LeaseException | IllegalStateException | RdmaException e) {
+            LOG.log(System.Logger.Level.DEBUG, "node " + node + " is connected to when it is needed", e);
+        }
     }
 
     /// Returns the nodes that have not responded. If they have had a whole timeout, the next operation does not wait for them again.

@@ -4,6 +4,8 @@ import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.PeerPage;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.rdma.EndpointAddress;
@@ -18,11 +20,12 @@ record PeerSurvey(KnownMembers members, SessionlessQueries queries, Map<Integer,
     /// @param address at which other clients would find the node
     record Response(long epoch, String address, PeerPage page, List<Listing> provisional) {
         static Response of(SessionCore core) {
-            Optional<Standing> standing = Optional.of(core).filter(node -> node.offers(Feature.STANDING)).map(QueriedNode::standing);
+            QueriedNode asked = core.askAhead(new ReadStanding(), new ReadPeers(0));
+            Optional<Standing> standing = Optional.of(asked).filter(node -> node.offers(Feature.STANDING)).map(QueriedNode::standing);
             String address = standing.map(stated -> Admissions.addressOf(stated, core.address()))
                     .orElseGet(() -> Listing.addressOf(core.address()));
             // A node of an earlier release may have any name, and leads to its cluster only once a command has listed it.
-            PeerPage page = core.offers(Feature.INTRODUCTIONS) ? core.peers(0)
+            PeerPage page = core.offers(Feature.INTRODUCTIONS) ? asked.peers(0)
                     : new PeerPage(standing.filter(stated -> !stated.own().isAbsent()).isPresent(), 0, true, false, List.of());
             return new Response(core.epoch(), address, page, core.provisionalRoster(page));
         }

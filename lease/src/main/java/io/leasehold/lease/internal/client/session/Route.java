@@ -1,7 +1,9 @@
 package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.internal.client.control.QueriedNode;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.rdma.EndpointAddress;
+import java.util.List;
 
 /// Where a session finds its node. Thread-safe.
 @FunctionalInterface
@@ -10,6 +12,11 @@ public interface Route {
 
     /// Moves on to the next address at which the node may be, if there is another.
     default void noteFailure() {
+    }
+
+    /// What [#admit] is likely to ask, in that order. A new session sends it along with its introduction.
+    default List<Request> questions() {
+        return List.of();
     }
 
     /// Sees each new session before anybody uses it.

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.session;
 
+import com.google.common.base.Suppliers;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseBacking;
 import io.leasehold.lease.LeaseException;
@@ -11,6 +12,7 @@ import io.leasehold.lease.SessionCounts;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.call.SessionCalls;
+import io.leasehold.lease.internal.client.control.AskedAhead;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.ClusterClock;
 import io.leasehold.lease.internal.client.control.Connector;
@@ -43,6 +45,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Hello;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.PollNotices;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadPeers;
 import io.leasehold.lease.internal.protocol.ControlMessage.Relinquish;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
@@ -67,6 +70,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -137,17 +141,33 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
                 departures::giveBack);
     }
 
-    /// Connects a session; `id` must be unique and hard to guess.
+    /// Connects a session that `route` admits; `id` must be unique and hard to guess.
     static SessionCore connect(ResumableSession resumable, RdmaDevice device, boolean ownsDevice, EndpointAddress node,
-            SessionOptions options, UUID id) {
+            SessionOptions options, UUID id, Route route) {
         SessionCore core = new SessionCore(resumable, device, ownsDevice, node, options, id);
-        long start = SystemClock.NANOS.getAsLong();
+        QueriedNode asked = core.open(route.questions());
         try {
-            core.open(start + SystemClock.nanosOf(options.connectTimeout()));
+            route.admit(asked);
             return core;
         } catch (RuntimeException e) {
-            core.state.end(End.UNREACHABLE, "it was never connected", e);
             core.close();
+            throw e;
+        }
+    }
+
+    /// Closes the session if it fails.
+    private QueriedNode open(List<Request> questions) {
+        EndpointAddress node = state.node();
+        long start = SystemClock.NANOS.getAsLong();
+        long deadlineNanos = start + SystemClock.nanosOf(options.connectTimeout());
+        try {
+            Supplier<List<ControlCall>> asked = Suppliers.memoize(() -> callsFor(questions));
+            welcome = control.open(hello(), asked, deadlineNanos);
+            begin(deadlineNanos);
+            return new AskedAhead(this, control, asked.get());
+        } catch (RuntimeException e) {
+            state.end(End.UNREACHABLE, "it was never connected", e);
+            close();
             if (e instanceof RdmaException refusal && refusal.isAuthenticationFailure()) {
                 throw AccessDeniedException.of(node + ": " + refusal.getCause().getMessage(), e);
             }
@@ -155,7 +175,7 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
             boolean isUnanswered = e instanceof NodeUnavailableException || e instanceof OutcomeUnknownException;
             // The last step has had only what the others have left of the time, so its own failure would mislead.
             if (millis >= SystemClock.nanosOf(options.connectTimeout()) / 1_000_000
-                    && (isUnanswered || (e instanceof RdmaException && core.epoch() != 0))) {
+                    && (isUnanswered || (e instanceof RdmaException && epoch() != 0))) {
                 throw NodeUnavailableException.of(node + ": not connected after " + millis + " ms, although the node has responded; a host"
                         + " is busy or the link is slow: try again, or raise the connect timeout", null);
             }
@@ -168,8 +188,7 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
         }
     }
 
-    private void open(long deadlineNanos) {
-        welcome = control.open(hello(), deadlineNanos);
+    private void begin(long deadlineNanos) {
         if (!control.resume()) {
             throw NodeUnavailableException.of(
                     state.node() + ": the connection broke right after it was made; is the node closing?", null);
@@ -185,8 +204,13 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
         } else {
             plane("connect").recovery.start(deadlineNanos);
         }
-        for (int i = 0; i < CLOCK_EXCHANGES; i++) {
-            exchangeClocks(deadlineNanos);
+        // The introduction has bounded the node's clock. Over TCP the node may be far, so nobody waits for a tighter bound.
+        if (connector.isOverTcp()) {
+            probeClock(CLOCK_EXCHANGES);
+        } else {
+            for (int i = 0; i < CLOCK_EXCHANGES; i++) {
+                exchangeClocks(deadlineNanos);
+            }
         }
         ticking = SessionTimer.every(period, this::tick);
     }
@@ -239,6 +263,16 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
         ControlCall call = new ControlCall("beat", new Beat(clock.localNanos()), deadlineNanos, null);
         control.start(List.of(call));
         learnClock(call, control.answer(call));
+    }
+
+    /// Exchanges clocks `count` times in the background, one after another, since probes that queue up would measure their queue.
+    private void probeClock(int count) {
+        control.send("beat", new Beat(clock.localNanos()), deadline(), (call, reply) -> {
+            learnClock(call, reply);
+            if (count > 1 && reply instanceof BeatReply) {
+                probeClock(count - 1);
+            }
+        });
     }
 
     private void learnClock(ControlCall call, Object reply) {
@@ -402,11 +436,27 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
 
     /// Waits for the answer of type `expected` of a call that was started.
     public <R extends Reply> R expect(ControlCall call, Class<R> expected) {
-        Reply reply = control.refuse(call, control.answer(call));
-        if (expected.isInstance(reply)) {
-            return expected.cast(reply);
+        return control.expect(call, expected);
+    }
+
+    /// Sends those of `questions` that the node knows, and returns the node to ask them of.
+    QueriedNode askAhead(Request... questions) {
+        List<ControlCall> asked = callsFor(List.of(questions));
+        if (!asked.isEmpty()) {
+            control.start(asked);
         }
-        throw control.unexpected(call, reply);
+        return new AskedAhead(this, control, asked);
+    }
+
+    /// A node without [Feature#STANDING] serves no question without a session.
+    private List<ControlCall> callsFor(List<Request> questions) {
+        return questions.stream().filter(question -> offers(question instanceof ReadPeers ? Feature.INTRODUCTIONS : Feature.STANDING))
+                .map(question -> ControlCall.within(timeoutNanos, "ask for the node's cluster", question, null)).toList();
+    }
+
+    /// Connects the stream that the first calls will take, in the background.
+    void connectCalls() {
+        calls.connectAhead();
     }
 
     /// Relinquishes leases and waits until the node has done it; if it cannot be told, they end at their deadlines.

@@ -434,13 +434,7 @@ public final class SessionLife {
     }
 
     private SessionCore connect(ResumableSession session, EndpointAddress node, boolean ownsDevice) {
-        SessionCore core = SessionCore.connect(session, device, ownsDevice, node, options, ids.get());
-        try {
-            address.admit(core);
-        } catch (RuntimeException e) {
-            core.close();
-            throw e;
-        }
+        SessionCore core = SessionCore.connect(session, device, ownsDevice, node, options, ids.get(), address);
         if (kind == Kind.IDLING) {
             core.state().holdings().allowIdleEnd();
         }
