@@ -1,20 +1,25 @@
 package io.leasehold.lease.internal.client.session;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Reads and changes the roster through a cluster's session.
@@ -117,8 +122,9 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
         List<Integer> registrars = members().knownRegistrars();
         List<Integer> open = registrars.stream().filter(this::isConnected).toList();
         int missing = registrars.size() / 2 + 1;
+        Map<Integer, BooleanSupplier> asked = Maps.toMap(open.stream().limit(missing).toList(), this::askWitness);
         for (int node : open) {
-            missing -= missing > 0 && isWitness(node) ? 1 : 0;
+            missing -= missing > 0 && asked.getOrDefault(node, () -> isWitness(node)).getAsBoolean() ? 1 : 0;
         }
         if (missing > 0) {
             int needed = missing;
@@ -128,11 +134,27 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
     }
 
     private boolean isWitness(int node) {
+        return askWitness(node).getAsBoolean();
+    }
+
+    /// Sends the question now. The result waits for the response, and tells whether the node is informed.
+    private BooleanSupplier askWitness(int node) {
+        return unlessSilent(node, () -> false, () -> {
+            if (!seemsWell(node)) {
+                return () -> false;
+            }
+            SessionCore core = at(node);
+            QueriedNode asked = core.askAhead(new ReadStanding());
+            return () -> unlessSilent(node, false, () -> learnFrom(core, asked).isInformed());
+        });
+    }
+
+    private static <T> T unlessSilent(int node, T otherwise, Supplier<T> question) {
         try {
-            return seemsWell(node) && learnFrom(at(node)).isInformed();
+            return question.get();
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "node " + node + " did not tell its roster", e);
-            return false;
+            return otherwise;
         }
     }
 
@@ -150,7 +172,11 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
 
     /// Merges a node's roster. A node without an id may have joined another cluster since the session began, which then ends.
     ClusterBinding.Verdict learnFrom(SessionCore core) {
-        ClusterBinding.Verdict verdict = binding.learnFrom(core);
+        return learnFrom(core, core);
+    }
+
+    private ClusterBinding.Verdict learnFrom(SessionCore core, QueriedNode asked) {
+        ClusterBinding.Verdict verdict = binding.learnFrom(asked);
         verdict.objection().ifPresent(objection -> {
             core.end(SessionState.End.UNREACHABLE, objection, null);
             throw NodeUnavailableException.of(objection, null);
