@@ -56,7 +56,9 @@ public enum Feature {
     /// The node tells who holds a lock.
     LOCK_HOLDERS(23),
     /// The resident engine removes the expired entries of its maps by itself.
-    EXPIRY(24);
+    EXPIRY(24),
+    /// A stream for providers over TCP costs the node no thread before its first call.
+    UNUSED_STREAMS(25);
 
     private final int bit;
 
@@ -71,7 +73,7 @@ public enum Feature {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
                 case RESIDENT, COMPLETE_CALLS, EXPIRY -> hasEngine;
-                case STREAMS -> isSoftware;
+                case STREAMS, UNUSED_STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;
             });

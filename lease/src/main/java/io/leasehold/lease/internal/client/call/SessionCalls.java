@@ -65,7 +65,13 @@ public final class SessionCalls {
 
     /// Connects in the background the streams that cost the node no thread while they are unused. Other links have no round trip to save.
     public void connectAhead() {
-        if (connector.hasStreams() && connector.isOverTcp() && connector.isOffered(Feature.RESIDENT)) {
+        if (!connector.hasStreams() || !connector.isOverTcp()) {
+            return;
+        }
+        if (connector.isOffered(Feature.REPLICATION) && connector.isOffered(Feature.UNUSED_STREAMS)) {
+            providers.connectAhead();
+        }
+        if (connector.isOffered(Feature.RESIDENT)) {
             engine.connectAhead();
         }
     }

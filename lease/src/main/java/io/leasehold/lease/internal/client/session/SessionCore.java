@@ -454,7 +454,7 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
                 .map(question -> ControlCall.within(timeoutNanos, "ask for the node's cluster", question, null)).toList();
     }
 
-    /// Connects the stream that the first calls will take, in the background.
+    /// Connects the streams that the first calls will take, in the background.
     void connectCalls() {
         calls.connectAhead();
     }
