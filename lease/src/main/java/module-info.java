@@ -17,6 +17,7 @@ module io.leasehold.lease {
     exports io.leasehold.lease.call;
     exports io.leasehold.lease.internal.ledger to io.leasehold.replication, io.leasehold.structures, io.leasehold.tools;
     exports io.leasehold.lease.internal.names to io.leasehold.replication, io.leasehold.structures, io.leasehold.tools;
+    exports io.leasehold.lease.internal.parking to io.leasehold.replication, io.leasehold.structures;
     exports io.leasehold.lease.internal.resident to io.leasehold.structures;
     exports io.leasehold.lease.internal.signals to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.lease.internal.time to io.leasehold.structures;

@@ -18,7 +18,7 @@ public final class Subscription implements AutoCloseable {
     static <K, V> Subscription start(String name, Share<MapStore<K, V>> store, Consumer<? super MapEvent<K, V>> listener,
             Runnable onMissed) {
         MapCodecs<K, V> codecs = store.get().codecs();
-        EventReader follower = new EventReader(name, store::get, store.get().pacing(), event -> {
+        EventReader follower = new EventReader(name, store, store.get().pacing().clock(), event -> {
             if (event.type() != ChangeEvent.Type.RETIMED) {
                 listener.accept(new MapEvent<>(event, codecs));
             }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.Declined.Reason;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
@@ -13,7 +14,10 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +59,27 @@ final class RecordedStructureCallsTest {
 
     private static String result(String outcome, String previous) {
         return "00" + NO_TIME + outcome + LOCATION + previous;
+    }
+
+    @Test
+    void aParkedRead() {
+        RemoteHashMap<Integer, Integer> map = client.map("recorded", RAW, RAW).events().open();
+        Caller caller = client.session().openHeap("recorded").caller().orElseThrow();
+        Function<String, CompletableFuture<String>> park = request -> caller.query("leasehold.parking",
+                HexFormat.of().parseHex(request.replace(" ", "")), Duration.ofSeconds(60)).thenApply(HexFormat.of()::formatHex);
+        String zero = "0000000000000000";
+        String gap = park.apply("01 0a 00007530 02" + zero + "ffffffffffffffff 01").join();
+        String log = gap.substring(2, 18);
+
+        assertThat(gap).isEqualTo("00" + log + zero + zero + "0100000000");
+        assertThat(park.apply("01 0a 00000001 02" + log + zero + "01").join()).isEqualTo("00" + log + zero + zero + "0000000000");
+        CompletableFuture<String> parked = park.apply("01 0a 00007530 02" + log + zero + "01");
+        map.set(1, 2);
+        assertThat(parked.join()).isEqualTo(("00" + log + "0000000000000001" + zero + "00 00000001 00 00000004 01000000"
+                + "00000000 00000004 02000000").replace(" ", ""));
+        for (String malformed : List.of("", "01 0a 00", "01 03 00007530 02", "01 0a 00007530 04", "01 0a 00007530 02 00")) {
+            assertThat(park.apply(malformed).join()).as(malformed).startsWith("01");
+        }
     }
 
     @Test

@@ -11,6 +11,8 @@ import io.leasehold.replication.state.ObjectReplicaState;
 import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.replication.state.UnattachedStructure;
+import io.leasehold.structures.internal.protocol.map.ChangeEvent;
+import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
@@ -49,6 +51,7 @@ import org.jspecify.annotations.Nullable;
 /// meanwhile, so they share its syncs. Thread-safe.
 public final class Proposer {
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(1);
+    private static final int SHORT_PAGE_BYTES = 32 << 10;
     private static final long CLOCK_POLL_NANOS = 1_000_000;
     /// A log that is ahead of the wall clocks gets an entry so often while a timer runs.
     private static final long NOTE_MICROS = 5_000_000;
@@ -241,6 +244,9 @@ public final class Proposer {
 
     /// Reads the events of this node's copy of a map, or waits for one.
     public CompletableFuture<Response> events(Request.Events asked, Spec spec) {
+        if (asked.waits() && asked.withValues()) {
+            return nextEvents(asked, spec);
+        }
         if (asked.waits()) {
             return awaitHeld(asked.slot(), held -> ((MapReplicaState) held).lastEvent() != asked.sequence());
         }
@@ -248,6 +254,26 @@ public final class Proposer {
                 new NodeAnswer.Data(((MapReplicaState) held).events(asked.sequence(), asked.withValues()).encode())),
                 () -> CompletableFuture.completedFuture(
                         new NodeAnswer.Data(MapReplicaState.noEvents(node.tables(), asked.sequence()).encode())));
+    }
+
+    /// Parks a read, which the thread that applies the next event completes. That needs no authority, since a copy holds only committed
+    /// events. A read that no event has ended takes the usual way, so that a deposed leader does not keep its readers.
+    private CompletableFuture<Response> nextEvents(Request.Events asked, Spec spec) {
+        int slot = asked.slot();
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Boolean> news = watchHeld(slot, held -> ((MapReplicaState) held).lastEvent() != asked.sequence());
+        CompletableFuture<Response> result = cancelledBy(ended, news).thenCompose(hasNews -> hasNews
+                ? CompletableFuture.completedFuture(new Response(0, shortPage(slot, asked.sequence())))
+                : cancelledBy(ended, events(new Request.Events(slot, asked.sequence(), true, asked.trustsClocks(), false), spec)));
+        CompletableFuture<Response> _ = result.whenComplete((_, _) -> ended.complete(null));
+        return result;
+    }
+
+    /// Copies of a long page for many readers would hold up the log, and a copy that lags must not report a gap. The reader asks for those.
+    private NodeAnswer shortPage(int slot, long after) {
+        EventPage page = replica.find(slot) instanceof MapReplicaState map ? map.events(after, true) : null;
+        return page == null || page.isGap() || page.events().stream().mapToLong(ChangeEvent::heapBytes).sum() > SHORT_PAGE_BYTES
+                ? new NodeAnswer.Value(1) : new NodeAnswer.Data(page.encode());
     }
 
     /// A copy has all writes that were acknowledged before a read came if an authority has lasted since, or if an entry has been committed
@@ -303,10 +329,13 @@ public final class Proposer {
     }
 
     private CompletableFuture<Response> awaitHeld(int slot, Predicate<ReplicaState> condition) {
+        return watchHeld(slot, condition).thenApply(isReady -> new Response(0, new NodeAnswer.Value(isReady ? 1 : 0)));
+    }
+
+    private CompletableFuture<Boolean> watchHeld(int slot, Predicate<ReplicaState> condition) {
         // The end of a structure is news. That there is still no room to attach one is not.
         boolean wasAttached = replica.find(slot) != null;
-        return await(() -> Optional.ofNullable(replica.find(slot)).map(condition::test).orElse(wasAttached), WATCH_TIMEOUT)
-                .thenApply(isReady -> new Response(0, new NodeAnswer.Value(isReady ? 1 : 0)));
+        return await(() -> Optional.ofNullable(replica.find(slot)).map(condition::test).orElse(wasAttached), WATCH_TIMEOUT);
     }
 
     /// Completes with true when the replica meets a condition, and with false after `timeout`, which it limits.

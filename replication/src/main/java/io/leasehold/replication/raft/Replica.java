@@ -1,8 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.rdma.internal.shared.Timer;
+import io.leasehold.lease.internal.parking.ParkedRequests;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.CatalogueState;
@@ -21,11 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -50,7 +46,6 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's replica of one group, as Ratis drives it. Thread-safe.
 public final class Replica extends BaseStateMachine {
-    private static final Timer WATCH_TIMER = Threads.timer("leasehold-watch-timer");
     private static final Duration APPLIER_WAIT = Duration.ofSeconds(1);
 
     private final int group;
@@ -59,7 +54,8 @@ public final class Replica extends BaseStateMachine {
     private final LogCache cache;
     /// Held while the machine changes.
     private final ReentrantLock lock = new ReentrantLock();
-    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+    /// They wait under the number of the group, since any entry may meet their conditions.
+    private final ParkedRequests<Integer, BooleanSupplier, Boolean> watches = new ParkedRequests<>();
     /// `null` while a snapshot loads, and after the end.
     private volatile @Nullable GroupStateMachine machine;
     /// When this replica last applied an authority, or something that may hide one.
@@ -72,9 +68,6 @@ public final class Replica extends BaseStateMachine {
     private volatile @Nullable Export lastExport;
 
     private record Storage(DurabilityBarrier promises, Snapshots snapshots) {
-    }
-
-    private record Watch(BooleanSupplier condition, CompletableFuture<Boolean> ready) {
     }
 
     /// An entry as the proposer in this process has made it, so that the leader need not decode that.
@@ -268,7 +261,7 @@ public final class Replica extends BaseStateMachine {
         } finally {
             lock.unlock();
         }
-        watches.forEach(this::check);
+        watches.under(group).forEach(watch -> check(watch.request(), watch.response()));
         return CompletableFuture.completedFuture(new Applied(new AtomicReference<>(answers)));
     }
 
@@ -307,22 +300,15 @@ public final class Replica extends BaseStateMachine {
     }
 
     /// Completes with true when `condition` holds, now or after an entry, and with false after `timeout`.
-    @SuppressWarnings("FutureReturnValueIgnored") // The action cannot fail.
     CompletableFuture<Boolean> watch(BooleanSupplier condition, Duration timeout) {
-        Watch watch = new Watch(condition, new CompletableFuture<>());
-        watches.add(watch);
-        Future<?> timer = WATCH_TIMER.after(timeout.toNanos(), () -> watch.ready.complete(false));
-        watch.ready.whenComplete((_, _) -> {
-            timer.cancel(false);
-            watches.remove(watch);
-        });
-        check(watch);
-        return watch.ready;
+        CompletableFuture<Boolean> ready = watches.park(condition, List.of(group), timeout.toNanos(), false);
+        check(condition, ready);
+        return ready;
     }
 
-    private void check(Watch watch) {
-        if (watch.condition.getAsBoolean()) {
-            watch.ready.complete(true);
+    private static void check(BooleanSupplier condition, CompletableFuture<Boolean> ready) {
+        if (condition.getAsBoolean()) {
+            ready.complete(true);
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.UUID;
 ///
 /// @param role what the queue pair is for
 /// @param index which data or side queue pair it is, 0 to 255; [#FOR_ENGINE] for a stream that carries only calls of the engine;
-///     [#FOR_RENEWALS]; else 0
+///     [#FOR_RENEWALS]; [#FOR_PARKING]; else 0
 /// @param session the session that it belongs to; a data queue pair is refused unless the node knows it
 public record ConnectionHello(Role role, int index, UUID session) {
     /// What a queue pair is for.
@@ -35,6 +35,8 @@ public record ConnectionHello(Role role, int index, UUID session) {
     public static final int FOR_ENGINE = 1;
     /// A stream for any provider beside that of index 0, at a node with [Feature#RENEWALS].
     public static final int FOR_RENEWALS = 2;
+    /// A stream for the engine's parked requests, at a node with [Feature#PARKING].
+    public static final int FOR_PARKING = 3;
     /// The most side queue pairs of a session.
     public static final int SIDES_MAX = 15;
 

@@ -58,7 +58,9 @@ public enum Feature {
     /// The resident engine removes the expired entries of its maps by itself.
     EXPIRY(24),
     /// A stream for providers over TCP costs the node no thread before its first call.
-    UNUSED_STREAMS(25);
+    UNUSED_STREAMS(25),
+    /// The resident engine parks requests, and the node accepts a stream for them.
+    PARKING(28);
 
     private final int bit;
 
@@ -72,7 +74,7 @@ public enum Feature {
         for (Feature feature : values()) {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
-                case RESIDENT, COMPLETE_CALLS, EXPIRY -> hasEngine;
+                case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING -> hasEngine;
                 case STREAMS, UNUSED_STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.resident;
 
 import io.leasehold.lease.internal.ledger.Payer;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 
 /// The engine of one heap. The node lets one thread at a time use it and its clients, except for [Client#tryRead].
 public interface Resident {
@@ -35,6 +36,14 @@ public interface Resident {
         /// As [#serve] for a query, on any thread and without the engine's locks. It returns false if the request needs those, and may have
         /// moved the positions of both buffers then.
         boolean tryRead(ByteBuffer request, GrowingBuffer response);
+
+        /// Takes a query that may wait until a change completes it, and returns its response. It does not throw.
+        ///
+        /// The node ends the future when the call is withdrawn, its connection or session ends, the heap is sealed or destroyed, or the
+        /// caller may no longer read.
+        ///
+        /// @param request as for [#serve]
+        CompletableFuture<byte[]> park(ByteBuffer request);
 
         /// Whether a request asks for a change. It moves no position.
         boolean writes(ByteBuffer request);

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.resident;
 import io.leasehold.lease.call.Caller;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 public interface ResidentCaller extends Caller {
     /// The longest request on the engine's own stream. A longer one travels with the calls of providers.
     int REQUEST_BYTES_MAX = 256 << 10;
+    /// The provider by which the resident engine takes the requests that it may park.
+    String PARKING = "leasehold.parking";
 
     /// Whether the node has a resident engine.
     boolean hasEngine();
@@ -25,6 +28,15 @@ public interface ResidentCaller extends Caller {
 
     /// Whether the node offers `Feature.EXPIRY`.
     boolean removesExpired();
+
+    /// Whether the node offers `Feature.PARKING`.
+    boolean parks();
+
+    /// Starts a call that the node may park, of [#PARKING] or any other provider. It fails as [#query] and [#update] do, and cancelling the
+    /// future withdraws it. The thread that reads the response completes the future, so what depends on that must not block.
+    ///
+    /// @param lingerNanos how long the calling thread stays to read the response itself, if no other thread is reading
+    CompletableFuture<byte[]> park(String provider, byte[] request, boolean isUpdate, Duration timeout, long lingerNanos);
 
     /// The way to read the heap without the node's processor.
     HeapViewer viewer();

@@ -83,6 +83,10 @@ public interface ResidentMemory {
     /// Gives back a block that nothing refers to any more. It does not throw.
     void retire(long address, int lengthBytes);
 
+    /// Runs `action` at the end of this request or chore, when its changes are whole and before the next begins. It suits the completion
+    /// of parked requests, and must not block.
+    void whenDone(Runnable action);
+
     /// Lets the control thread in, if that waits.
     ///
     /// @throws Declined if the caller is no longer admitted

@@ -66,6 +66,14 @@ final class RecordedCallProtocolTest {
         assertThat(List.of(CallCodec.RECEIVES, CallCodec.MESSAGE_BYTES)).containsExactly(16, 16_384);
     }
 
+    /// These are newer than 0.5.0.
+    @Test
+    void parkingKeepsItsTerms() {
+        assertThat(Feature.decode(bytes("00000010"))).containsExactly(Feature.PARKING);
+        assertThat(new ConnectionHello(ConnectionHello.Role.STREAM, ConnectionHello.FOR_PARKING, new UUID(1, 2)).encode())
+                .isEqualTo(bytes("5341454c 0100 04 03 0100000000000000 0200000000000000"));
+    }
+
     /// These are newer than 0.4.0.
     @Test
     void completeCallsAndTheStreamForRenewalsKeepTheirTerms() {

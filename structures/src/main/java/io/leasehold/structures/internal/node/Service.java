@@ -1,8 +1,10 @@
 package io.leasehold.structures.internal.node;
 
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ReaderMemory;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 
 /// Runs the operations of all clients of one structure inside the node, as its resident engine. One thread at a time uses it.
 public interface Service {
@@ -10,9 +12,17 @@ public interface Service {
     ///
     /// @param operations has an array without an offset
     /// @param mayWrite false for a query
-    /// @throws io.leasehold.lease.internal.resident.Declined only if nothing has changed
+    /// @throws Declined only if nothing has changed
     /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
     void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
+
+    /// Takes a query that waits up to `waitNanos` until a change gives it something to find, and returns the whole response.
+    ///
+    /// @throws Declined if the operations cannot wait
+    /// @throws java.nio.BufferUnderflowException if they are cut short
+    default CompletableFuture<byte[]> park(ByteBuffer operations, long waitNanos) {
+        throw new Declined("the structure has no query that waits");
+    }
 
     /// Whether an update that is willing to wait would have an effect now. It changes nothing, and may move the position.
     default boolean isReady(ByteBuffer operations) {

@@ -132,21 +132,26 @@ final class CallClient {
         return hasLeader.get() || line != null;
     }
 
-    /// Throws [CapacityException] if a further call would have to wait for the end of another.
-    void requireRoom(String provider) {
-        if (open.get() >= Caller.CALLS_MAX) {
+    /// Throws [CapacityException] if a further call would have to wait for the end of another, or would take a spared place.
+    void requireRoom(String provider, int sparedCalls) {
+        if (open.get() >= Caller.CALLS_MAX - sparedCalls) {
             throw CapacityException.of(state.node() + ": call of '" + provider + "' was not sent, because the session has reached its limit"
                     + " of " + Caller.CALLS_MAX + " calls in flight; try again when some have ended");
         }
     }
 
     /// Queues a call, and sends it without taking the lead for longer than that.
-    void start(ClientCall call, long timeoutNanos) {
+    ///
+    /// @param lingerNanos how much longer it may lead, so that an early response needs no worker
+    void start(ClientCall call, long timeoutNanos, long lingerNanos) {
         enqueue(call, timeoutNanos);
         if (hasLeader.compareAndSet(false, true)) {
             CallsInFlight now = line;
             if (now != null && isUsable(now)) {
                 begin(now, call.startNanos);
+                for (long leftNanos = lingerNanos; leftNanos > 0 && !call.hasEnded() && isUsable(now);) {
+                    leftNanos = lingerNanos - (exchange(now, leftNanos) - call.startNanos);
+                }
             }
             handOver();
         } else {
@@ -200,7 +205,7 @@ final class CallClient {
         BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, isQuick || !Thread.currentThread().isVirtual(),
                 isQuick ? null : returning);
         if (!call.mayLead()) {
-            start(call, timeoutNanos);
+            start(call, timeoutNanos, 0);
         } else {
             enqueueToLead(call, timeoutNanos);
         }
@@ -240,7 +245,7 @@ final class CallClient {
     BlockingCall sendAhead(String provider, long allocation, boolean isUpdate, ByteBuffer request) {
         BlockingCall call = new BlockingCall(provider, allocation, isUpdate, request, state, true, null);
         call.leave();
-        start(call, UNLIMITED_NANOS);
+        start(call, UNLIMITED_NANOS, 0);
         return call;
     }
 

@@ -36,7 +36,6 @@ abstract class ClientCall extends Outbox.Transfer {
     @Nullable Assembly response;
 
     private final SessionState state;
-    @SuppressWarnings("UnusedVariable") // PHASE reads it.
     private volatile Phase phase = Phase.QUEUED;
 
     /// @param payload lies in its array up to its limit, as a result does
@@ -74,6 +73,10 @@ abstract class ClientCall extends Outbox.Transfer {
     /// Returns false if the call has ended and must not be sent.
     final boolean markSent() {
         return PHASE.compareAndSet(this, Phase.QUEUED, Phase.SENT);
+    }
+
+    final boolean hasEnded() {
+        return phase == Phase.ENDED;
     }
 
     /// Ends the call because its owner has completed the future. Returns whether the node has to be told.

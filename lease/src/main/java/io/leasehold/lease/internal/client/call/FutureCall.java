@@ -24,11 +24,11 @@ final class FutureCall extends ClientCall {
     /// Makes the call. The client withdraws it when the timeout passes, or when the owner of the future completes that.
     CompletableFuture<byte[]> start(long timeoutNanos) {
         try {
-            client.requireRoom(provider);
+            client.requireRoom(provider, 0);
         } catch (CapacityException e) {
             return CompletableFuture.failedFuture(e);
         }
-        client.start(this, timeoutNanos);
+        client.start(this, timeoutNanos, 0);
         CompletableFuture<byte[]> _ = future.whenComplete((_, _) -> {
             if (abandon()) {
                 client.withdraw(this);

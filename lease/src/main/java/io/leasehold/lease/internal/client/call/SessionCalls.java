@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// Routes the calls of a session to its node. Thread-safe.
 ///
 /// Calls of the resident engine have a stream of their own, so that they wait neither for a provider at the node nor for a sleeping leader
-/// at the client. A [renewal][RenewalMark] takes a third stream if it would otherwise queue behind other calls.
+/// at the client. A [renewal][RenewalMark] takes a third stream if it would otherwise queue behind other calls. The engine's
+/// parked requests take a fourth, which the node serves on the engine's loops, while its silence proves nothing.
 public final class SessionCalls {
     private final Connector connector;
     private final SessionState state;
@@ -38,6 +39,7 @@ public final class SessionCalls {
     private final CallClient providers;
     private final CallClient engine;
     private final CallClient renewals;
+    private final CallClient parked;
     private final LongAdder started = new LongAdder();
     private final SpareArray spare = new SpareArray();
 
@@ -55,6 +57,8 @@ public final class SessionCalls {
         engine = new CallClient(() -> new StreamPipe(connector.connectStream(ConnectionHello.FOR_ENGINE, deadlines.getAsLong())), state,
                 SystemClock.NANOS, silenceNanos, true, spare::take);
         renewals = new CallClient(() -> new StreamPipe(connector.connectStream(ConnectionHello.FOR_RENEWALS, deadlines.getAsLong())), state,
+                SystemClock.NANOS, silenceNanos, false, byte[]::new);
+        parked = new CallClient(() -> new StreamPipe(connector.connectStream(ConnectionHello.FOR_PARKING, deadlines.getAsLong())), state,
                 SystemClock.NANOS, silenceNanos, false, byte[]::new);
     }
 
@@ -86,16 +90,17 @@ public final class SessionCalls {
         providers.close();
         engine.close();
         renewals.close();
+        parked.close();
     }
 
     /// Whether a stream is silent, and heartbeats have to show whether the whole node is.
     public boolean awaitsPing() {
-        return providers.awaitsPing() || renewals.awaitsPing();
+        return providers.awaitsPing() || renewals.awaitsPing() || parked.awaitsPing();
     }
 
     /// Whether a call may still use the session's device.
     public boolean isBusy() {
-        return providers.isBusy() || renewals.isBusy();
+        return providers.isBusy() || renewals.isBusy() || parked.isBusy();
     }
 
     /// Chooses the client for a provider's call. A renewal avoids a busy stream, since it cannot overtake data in the socket buffers. A
@@ -141,7 +146,7 @@ public final class SessionCalls {
 
         @Override
         public byte[] callAndWait(String provider, byte[] request, boolean isUpdate, Duration timeout) {
-            providers().requireRoom(provider);
+            providers().requireRoom(provider, 0);
             return callAndWait(provider, request, isUpdate, timeout, () -> Duration.ZERO);
         }
 
@@ -175,6 +180,18 @@ public final class SessionCalls {
         @Override
         public boolean removesExpired() {
             return connector.isOffered(Feature.EXPIRY);
+        }
+
+        @Override
+        public boolean parks() {
+            return connector.isOffered(Feature.PARKING);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> park(String provider, byte[] request, boolean isUpdate, Duration timeout, long lingerNanos) {
+            count(provider, request);
+            CallClient client = hasStream && provider.equals(PARKING) ? parked : providers;
+            return new ParkedCall(provider, allocation, isUpdate, request, state, client).start(SystemClock.nanosOf(timeout), lingerNanos);
         }
 
         @Override

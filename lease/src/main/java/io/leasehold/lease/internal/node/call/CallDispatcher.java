@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 /// the response. Only the connection's thread uses it.
 final class CallDispatcher {
     private static final Set<AccessRight> READ_ONLY = Set.of(AccessRight.READ);
+    /// What a parked request takes beyond any other call.
+    private static final int PARKED_BYTES = 768;
 
     private final Providers providers;
     private final SessionPermits permits;
@@ -142,8 +144,9 @@ final class CallDispatcher {
         try {
             // The engine keeps nothing of a request.
             byte[] used = permits.isEngine(request.provider()) ? spare.tryTake(request.payloadBytes()) : null;
-            call.reserved = quota.reserveRequest(used != null ? used.length : request.payloadBytes(), providers.copiesOf(request),
-                    calls.size());
+            int parkedBytes = permits.isParking(request.provider()) ? PARKED_BYTES : 0;
+            call.reserved = quota.reserveRequest((used != null ? used.length : request.payloadBytes()) + parkedBytes,
+                    providers.copiesOf(request), calls.size());
             call.assembly = used != null ? new Assembly(used, request.payloadBytes()) : new Assembly(request.payloadBytes());
             authoriseIfComplete(call, call.assembly);
         } catch (RefusedException e) {
@@ -226,6 +229,8 @@ final class CallDispatcher {
             CompletableFuture<byte[]> work;
             if (call.scope == null) {
                 work = leaseAccesses.serve(request.provider(), payload);
+            } else if (permits.isParking(request.provider())) {
+                work = permits.park(request.allocation(), call.assembly.buffer());
             } else if (call.provider == null) {
                 byte[] response = permits.respond(request.allocation(), call.assembly.buffer(), request.isUpdate());
                 if (response != null) {

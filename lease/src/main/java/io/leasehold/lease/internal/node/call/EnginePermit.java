@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node.call;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.EngineHeapLock;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
@@ -12,6 +13,9 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +47,8 @@ final class EnginePermit implements EngineHeapLock.Guest {
     private volatile boolean isWriter;
     private volatile @Nullable Runnable onChange;
     private final Runnable waker = this::wake;
+    /// The responses to its parked requests, which keep it from being idle.
+    private final Set<CompletableFuture<byte[]>> parked = ConcurrentHashMap.newKeySet();
 
     EnginePermit(NodeSession session, NodeHeap heap, EngineHeapLock residence, ResidentMemory memory, Resident.Client client,
             EngineAuthoriser authoriser) {
@@ -89,6 +95,23 @@ final class EnginePermit implements EngineHeapLock.Guest {
             authoriser.endSoonIfIdle(this);
         }
         return true;
+    }
+
+    /// Returns the response to a request that may wait, or `null` if the permit has ended and the engine has not seen the request.
+    @Nullable CompletableFuture<byte[]> park(ByteBuffer request) {
+        residence.enter(this);
+        try {
+            if (!isAdmitted) {
+                return null;
+            }
+            outlive(RESTING_REVIEWS);
+            CompletableFuture<byte[]> response = client.park(request);
+            parked.add(response);
+            CompletableFuture<byte[]> _ = response.whenComplete((_, _) -> parked.remove(response));
+            return response;
+        } finally {
+            residence.leave();
+        }
     }
 
     /// Tells the control thread of a new writer. A session that may not write gets a review too, since the policy may have granted the
@@ -164,7 +187,7 @@ final class EnginePermit implements EngineHeapLock.Guest {
     /// Notes a review, and returns whether the session has not come back for long.
     boolean review() {
         reviewsSinceUpdate.updateAndGet(reviews -> Math.min(HANDLE_REVIEWS, reviews + 1));
-        return reviewsLeft.getAndUpdate(left -> Math.max(0, left - 1)) == 0 && !isWriter;
+        return reviewsLeft.getAndUpdate(left -> Math.max(0, left - 1)) == 0 && !isWriter && parked.isEmpty();
     }
 
     boolean isWriter() {
@@ -191,12 +214,21 @@ final class EnginePermit implements EngineHeapLock.Guest {
     boolean end(boolean onlyIfIdle) {
         boolean wasAdmitted = isAdmitted;
         residence.excluding(() -> {
-            if (isAdmitted && (!onlyIfIdle || client.isIdle())) {
+            if (isAdmitted && (!onlyIfIdle || (client.isIdle() && parked.isEmpty()))) {
                 isAdmitted = false;
                 client.close();
                 residence.removeWaiter(waker);
+                refuseParked();
             }
         });
         return wasAdmitted && !isAdmitted;
+    }
+
+    /// The client's next call finds out whether a seal, a destroy or the policy has come in between.
+    private void refuseParked() {
+        if (!parked.isEmpty()) {
+            RuntimeException refusal = NodeUnavailableException.of("the node has ended the wait without effect; call again", null);
+            parked.forEach(response -> response.completeExceptionally(refusal));
+        }
     }
 }

@@ -105,8 +105,8 @@ public final class NodeCalls {
     ///
     /// @param serial was drawn before the stream was accepted. The client may have left it for another by the time that it comes here.
     public @Nullable String add(NodeSession session, ByteStream stream, long serial, Penalty penalty, int index) {
-        boolean isForEngine = index == ConnectionHello.FOR_ENGINE;
-        Slot slot = new Slot(session, index <= ConnectionHello.FOR_RENEWALS ? index : 0);
+        boolean isForEngine = index == ConnectionHello.FOR_ENGINE || index == ConnectionHello.FOR_PARKING;
+        Slot slot = new Slot(session, index <= ConnectionHello.FOR_PARKING ? index : 0);
         if (newestStreams.merge(slot, serial, Math::max) != serial) {
             return "the session has a later stream";
         }
@@ -122,9 +122,9 @@ public final class NodeCalls {
             ServedStream served = new ServedStream(stream, penalty, loop, authoriser.of(session), engine,
                     thread -> dispatcher(session, thread), SystemClock.NANOS);
             keep(slot, served);
-            if (index == ConnectionHello.FOR_RENEWALS) {
-                // The session's own charge covers the buffers of its other two streams. The node skips the check for room here, since a
-                // client must not lose its locks because the node is full.
+            if (index == ConnectionHello.FOR_RENEWALS || index == ConnectionHello.FOR_PARKING) {
+                // The session's own charge covers the buffers of its first two streams. The node skips the check for room here, since a
+                // client must not lose its locks or its events because the node is full.
                 Charge buffers = authoriser.of(session).payer().charge(Purpose.CALLS, "");
                 buffers.set(2L * FrameStream.USUAL_BYTES);
                 CompletableFuture<Void> _ = served.ended().thenRun(buffers::close);
@@ -173,7 +173,7 @@ public final class NodeCalls {
 
     /// Cancels the calls of `session` and closes its connections, without waiting.
     public void end(NodeSession session) {
-        for (int index = 0; index <= ConnectionHello.FOR_RENEWALS; index++) {
+        for (int index = 0; index <= ConnectionHello.FOR_PARKING; index++) {
             Slot slot = new Slot(session, index);
             connections.get(slot).forEach(this::stop);
             newestStreams.remove(slot);

@@ -9,6 +9,7 @@ import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
 import io.leasehold.lease.internal.resident.NoInline;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.rdma.RdmaException;
 import java.nio.ByteBuffer;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -68,7 +70,12 @@ final class SessionPermits implements Entrance {
     }
 
     boolean isEngine(String provider) {
-        return provider.equals(authoriser.providerName());
+        return provider.equals(authoriser.providerName()) || isParking(provider);
+    }
+
+    /// Whether the name is that by which the engine takes the requests that it may park.
+    boolean isParking(String provider) {
+        return provider.equals(ResidentCaller.PARKING) && authoriser.providerName() != null;
     }
 
     /// The permit for a provider's call; `null` if the policy has to be [asked][#ask] first.
@@ -124,6 +131,16 @@ final class SessionPermits implements Entrance {
             session.calls.increment();
         }
         return isServed;
+    }
+
+    /// Has the engine take a request that it may park, or returns `null` if the policy has to be [asked][#ask] first.
+    @Nullable CompletableFuture<byte[]> park(long allocation, ByteBuffer request) {
+        EnginePermit permit = find(allocation);
+        CompletableFuture<byte[]> response = permit == null ? null : permit.park(request.duplicate().rewind());
+        if (response != null) {
+            session.calls.increment();
+        }
+        return response;
     }
 
     /// See [EnginePermit#mustWait].

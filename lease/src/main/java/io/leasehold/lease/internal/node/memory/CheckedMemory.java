@@ -232,6 +232,12 @@ public sealed class CheckedMemory implements ResidentMemory permits LockFreeMemo
     }
 
     @Override
+    public void whenDone(Runnable action) {
+        requireLocks();
+        residence.whenDone(action);
+    }
+
+    @Override
     public void pause() {
         residence.pause();
     }

@@ -9,11 +9,13 @@ import io.leasehold.lease.internal.resident.Reuses;
 import io.leasehold.rdma.internal.shared.MountedLock;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -65,6 +67,7 @@ public final class EngineHeapLock {
     private @Nullable Guest guest;
     private boolean isCollecting;
     private final Set<Runnable> waiters = new LinkedHashSet<>();
+    private final Queue<Runnable> lastActions = new ArrayDeque<>(1);
 
     EngineHeapLock(NodeHeap heap, Executor controlThread, boolean isSweeping) {
         this.heap = heap;
@@ -133,7 +136,21 @@ public final class EngineHeapLock {
         }
     }
 
+    void whenDone(Runnable action) {
+        lastActions.add(action);
+    }
+
     public void leave() {
+        try {
+            for (Runnable action = lastActions.poll(); action != null; action = lastActions.poll()) {
+                action.run();
+            }
+        } finally {
+            unlock();
+        }
+    }
+
+    private void unlock() {
         boolean collects = !isCollecting && blocks.hasBatch();
         isCollecting |= collects;
         guest = null;

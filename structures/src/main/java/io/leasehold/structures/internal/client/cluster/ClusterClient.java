@@ -5,7 +5,9 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -14,6 +16,7 @@ import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Premise;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -298,6 +301,20 @@ public final class ClusterClient {
             }
         });
         return over;
+    }
+
+    /// Sends a request that waits at the last leader of `group`, and returns the encoded response. It makes one attempt, and only on a link
+    /// that is open. See [ResidentCaller#park].
+    public CompletableFuture<byte[]> park(LogPosition since, int group, Request.Body body, long lingerNanos) {
+        requireOpen();
+        int leader = contact(group).leader;
+        if (leader < 0) {
+            throw NodeUnavailableException.of("the leader of group " + group + " is unknown", null);
+        }
+        Links.Link link = peers.openLink(leader);
+        Premise premise = binding == null || !link.takesPremises().get() ? Premise.NONE : binding.premise(since);
+        byte[] request = new Request(peers.cluster(), group, body, premise).encode();
+        return link.caller().park(Request.PROVIDER, request, true, Duration.ofNanos(ATTEMPT_NANOS), lingerNanos);
     }
 
     /// Refuses further operations, and waits up to the timeout for the commands in flight. The sessions belong to the program's.

@@ -224,6 +224,11 @@ public final class Peers {
         return links.to(node, CONNECT_WAIT);
     }
 
+    /// As [#link], without waiting for a connection.
+    Links.Link openLink(int node) {
+        return links.to(node, Duration.ZERO);
+    }
+
     /// Makes one call.
     ///
     /// @throws OutcomeUnknownException if the request was sent, and its response was lost

@@ -61,7 +61,7 @@ public final class CallLink {
         isChosen = route != null && isChosen(path, route.caller);
     }
 
-    static @Nullable ResidentCaller callerOf(Memory memory) {
+    public static @Nullable ResidentCaller callerOf(Memory memory) {
         return memory instanceof LeasedMemory leased ? leased.caller() : null;
     }
 

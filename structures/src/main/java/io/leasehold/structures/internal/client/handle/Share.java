@@ -3,6 +3,8 @@ package io.leasehold.structures.internal.client.handle;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.MapMaker;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,13 +18,14 @@ public final class Share<S extends Share.Store> {
     private final Shared<S> shared;
     private final String name;
     private final AtomicBoolean isClosed = new AtomicBoolean();
+    private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
 
     /// What a handle works through.
     public interface Store {
         void close();
     }
 
-    private record Shared<S extends Store>(S store, AtomicLong shares) {
+    private record Shared<S extends Store>(S store, AtomicLong shares, Set<Runnable> watchers) {
     }
 
     /// The open stores of one client.
@@ -45,6 +48,7 @@ public final class Share<S extends Share.Store> {
         public void addClosers(List<AutoCloseable> closers) {
             open.values().forEach(one -> closers.add(() -> {
                 if (one.shares.getAndSet(0) > 0) {
+                    one.watchers.forEach(Runnable::run);
                     one.store.close();
                 }
             }));
@@ -57,7 +61,7 @@ public final class Share<S extends Share.Store> {
     }
 
     public static <S extends Store> Share<S> sole(String name, S store) {
-        return new Share<>(new Shared<>(store, new AtomicLong(1)), name);
+        return new Share<>(new Shared<>(store, new AtomicLong(1), ConcurrentHashMap.newKeySet()), name);
     }
 
     /// Returns the store, unless this handle is closed.
@@ -77,8 +81,26 @@ public final class Share<S extends Share.Store> {
         }
     }
 
+    /// Runs `watcher`, perhaps more than once, when this handle or its client is closed.
+    public void watchClose(Runnable watcher) {
+        watchers.add(watcher);
+        shared.watchers.add(watcher);
+        if (isClosed.get() || shared.shares.get() <= 0) {
+            watcher.run();
+        }
+    }
+
+    public void unwatchClose(Runnable watcher) {
+        watchers.remove(watcher);
+        shared.watchers.remove(watcher);
+    }
+
     public void close() {
-        if (!isClosed.getAndSet(true) && shared.shares.decrementAndGet() == 0) {
+        if (isClosed.getAndSet(true)) {
+            return;
+        }
+        watchers.forEach(Runnable::run);
+        if (shared.shares.decrementAndGet() == 0) {
             shared.store.close();
         }
     }

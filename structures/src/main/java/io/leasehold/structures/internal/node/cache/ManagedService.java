@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.protocol.map.Position;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /// Serves [ManagedProtocol], and passes the operations of any map on to `entries`. One thread at a time uses it.
 public record ManagedService(ResidentMap map, ManagedMap managed, Service entries, KeyService keys) implements Service {
@@ -49,6 +50,14 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
         } finally {
             map.trim();
         }
+    }
+
+    @Override
+    public CompletableFuture<byte[]> park(ByteBuffer operations, long waitNanos) {
+        if (operations.get() != ManagedProtocol.EVENTS) {
+            throw new Declined("only a read of events waits");
+        }
+        return managed.events.park(new Position(operations.getLong(), operations.getLong()), operations.get() != 0, waitNanos);
     }
 
     private void noteReads(int hits, int misses, ByteBuffer hashes) {

@@ -1,16 +1,23 @@
 package io.leasehold.structures.internal.node.cache;
 
+import com.google.common.primitives.Bytes;
+import io.leasehold.lease.internal.parking.ParkedRequests;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
 import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Logs the events of an unreplicated map while it has readers, and wakes them. Not thread-safe.
+/// Logs the events of an unreplicated map while it has readers, and completes their parked reads. Not thread-safe.
 final class Publisher {
     /// A reader that stays away for longer has missed events.
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -18,6 +25,10 @@ final class Publisher {
     private final ResidentMemory memory;
     private final long watched;
     private final EventLog log;
+    /// The key says whether a read wants values. All wait at the end of the log, since any event completes all.
+    private final ParkedRequests<Boolean, Position, byte[]> parked = new ParkedRequests<>();
+    private final Runnable completion = this::completeParked;
+    private boolean isCompletionDue;
     private boolean isOn;
     private long readNanos;
 
@@ -44,7 +55,37 @@ final class Publisher {
             log.add(new ChangeEvent(type, key, valueOf(previous), valueOf(type == ChangeEvent.Type.RETIMED ? null : next)));
             log.publish();
         }
+        // Clients of 0.5.0 and earlier wait for this word.
         memory.setWord(watched, log.last());
+        if (!isCompletionDue && !parked.isEmpty()) {
+            // The events of a batch then share a page, and a listener finds their changes in the map.
+            isCompletionDue = true;
+            memory.whenDone(completion);
+        }
+    }
+
+    private void completeParked() {
+        isCompletionDue = false;
+        completeParked(true);
+        completeParked(false);
+    }
+
+    private void completeParked(boolean withValues) {
+        Map<Position, byte[]> responses = new HashMap<>();
+        for (ParkedRequests.Parked<Position, byte[]> read : parked.under(withValues)) {
+            read.response().complete(responses.computeIfAbsent(read.request(), after -> responseOf(log.read(after, withValues))));
+        }
+    }
+
+    private static byte[] responseOf(EventPage page) {
+        return Bytes.concat(new byte[] {StructureCalls.DONE}, page.encode());
+    }
+
+    /// Returns the response with the next page that has events or a gap, or with an empty one after `waitNanos`.
+    CompletableFuture<byte[]> park(Position after, boolean withValues, long waitNanos) {
+        EventPage page = read(after, withValues);
+        return page.isGap() || !page.events().isEmpty() ? CompletableFuture.completedFuture(responseOf(page))
+                : parked.park(after, List.of(withValues), waitNanos, responseOf(page));
     }
 
     private static byte[] valueOf(@Nullable BlockBuffer block) {

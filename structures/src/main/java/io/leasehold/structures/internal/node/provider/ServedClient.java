@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,11 @@ final class ServedClient implements Resident.Client {
     private void remove(Lanes handle) {
         handle.close();
         handles = Arrays.stream(handles).filter(other -> !other.equals(handle)).toArray(Lanes[]::new);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> park(ByteBuffer request) {
+        return structure.park(request);
     }
 
     @Override

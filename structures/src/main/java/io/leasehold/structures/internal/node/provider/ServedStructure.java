@@ -22,6 +22,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -159,6 +161,21 @@ final class ServedStructure implements Resident {
             if (mayWrite) {
                 memory.noteLeak();
             }
+        }
+    }
+
+    /// See [Client#park].
+    CompletableFuture<byte[]> park(ByteBuffer request) {
+        try {
+            if (request.get() != StructureCalls.VERSION || request.get() != StructureCalls.PARK || !openAsStored()) {
+                throw new Declined("the request is no query that this structure parks");
+            }
+            long millis = Math.min(Integer.toUnsignedLong(request.getInt()), StructureCalls.PARK_MILLIS_MAX);
+            return Objects.requireNonNull(service).park(request, TimeUnit.MILLISECONDS.toNanos(millis));
+        } catch (Declined | BufferUnderflowException e) {
+            GrowingBuffer response = new GrowingBuffer(0);
+            DeclineCodec.write(e instanceof Declined declined ? declined : new Declined("the request is cut short"), response);
+            return CompletableFuture.completedFuture(Arrays.copyOf(StructureCalls.arrayOf(response.bytes()), response.bytes().position()));
         }
     }
 

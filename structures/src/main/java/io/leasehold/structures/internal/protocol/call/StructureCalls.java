@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /// Wait     = 5:u8 handle:u64 lane:u8 sequence:u64 micros:u32 operations
 /// Root     = 6:u8 [creation]                its response holds the first bytes of the root
 /// creation = 1:u8 depth:u8 header | 2:u8 root | 4:u8 | 5:u8 | 6:u8
+/// Park     = 10:u8 millis:u32 operations    a query that waits for a change, by the provider `ResidentCaller.PARKING`
 /// response = status:u8 results
 /// bytes    = length:u32 byte*
 /// ```
@@ -39,6 +40,7 @@ public final class StructureCalls {
     public static final byte UPDATE = 4;
     public static final byte WAIT = 5;
     public static final byte ROOT = 6;
+    public static final byte PARK = 10;
 
     /// The results follow.
     public static final byte DONE = 0;
@@ -61,6 +63,8 @@ public final class StructureCalls {
     public static final byte CONFIGURE_WORK = (byte) 128;
 
     public static final int LANES = 256;
+    /// The node parks a query for no longer than this, and then responds with what the query finds.
+    public static final int PARK_MILLIS_MAX = 30_000;
     /// The most of a root that a response holds.
     public static final int ROOT_BYTES_MAX = 512;
     /// The longest entry or element in the operations that 0.4.0 knows.

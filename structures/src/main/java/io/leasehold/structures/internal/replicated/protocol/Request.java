@@ -113,7 +113,8 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     /// Asks the leader for the events of a map behind a position: `Data`, an `EventPage`.
     ///
     /// @param trustsClocks as for a [Query]
-    /// @param waits whether only to wait for about a second until there is one: `Value`
+    /// @param waits whether to wait for about a second until there is one: `Value`, 1 if there may be. With values, a leader after 0.5.0
+    ///        responds with the page instead, unless that is long or the map has ended.
     public record Events(int slot, long sequence, boolean withValues, boolean trustsClocks, boolean waits) implements Body {
     }
 

@@ -1,112 +1,214 @@
 package io.leasehold.structures.internal.client.map.events;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.async.HandleTimer;
+import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
-import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Rejections;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the event logs of a map, with a thread for each, and passes their events on one at a time. Thread-safe.
+/// Follows the event logs of a map, and passes their events on one at a time. Thread-safe.
+///
+/// Each partition has one read parked at its node, and parks the next when the listener has had the page. A reader therefore has a thread
+/// only while it delivers, or while it takes the long way: a plain read, which connects, follows a move and reports a failure.
 public final class EventReader {
     private static final System.Logger LOG = System.getLogger(EventReader.class.getName());
     private static final long OUTAGE_PAUSE_NANOS = 200_000_000;
+    /// A partition that cannot park its reads polls an unchanged log no more often than this.
+    private static final long POLL_NANOS = 20_000_000;
+    /// The thread that has delivered a page stays so long for the next, which then needs no hand-over between threads.
+    private static final long LINGER_NANOS = 1_000_000;
 
     private final String name;
-    private final Supplier<? extends EventSource> source;
-    private final Pacing pacing;
+    private final Share<? extends EventSource> source;
+    private final LongSupplier clock;
     private final Consumer<ChangeEvent> listener;
     private final Runnable onMissed;
+    private final Threads.Starter threads;
+    /// The context class loader of the thread that has subscribed. A job would otherwise get that of the thread which read the response.
+    private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    /// A slow listener holds one thread, however many partitions have a page for it.
+    private final Executor deliveries = MoreExecutors.newSequentialExecutor(this::startJob);
     /// Held while the program's code runs, and never during a request.
     private final ReentrantLock delivering = new ReentrantLock();
-    /// By partition. They change only under the lock.
-    private final List<Position> positions = new CopyOnWriteArrayList<>();
+    private final List<Cursor> cursors = new CopyOnWriteArrayList<>();
+    private final Runnable closer = this::close;
     private volatile boolean isClosed;
     private volatile @Nullable RuntimeException failure;
 
-    /// Creates a follower; [#start()] must follow.
-    ///
-    /// @param source throws [IllegalStateException] once the handle is closed
-    public EventReader(String name, Supplier<? extends EventSource> source, Pacing pacing, Consumer<ChangeEvent> listener,
-            Runnable onMissed) {
-        this.name = name;
-        this.source = source;
-        this.pacing = pacing;
-        this.listener = listener;
-        this.onMissed = onMissed;
-    }
+    /// Says how far the reader has come in one partition.
+    private static final class Cursor {
+        final int partition;
+        /// It passes events only under the lock.
+        final AtomicReference<Position> position;
+        volatile @Nullable Future<?> parked;
+        /// Whether its last read has found nothing.
+        volatile boolean wasEmpty;
 
-    /// Returns when it knows the ends of all logs.
-    public void start() {
-        while (positions.size() < source.get().partitions()) {
-            positions.add(source.get().events(positions.size(), Position.NONE).next());
+        Cursor(int partition, Position position) {
+            this.partition = partition;
+            this.position = new AtomicReference<>(position);
         }
-        IntStream.range(0, positions.size()).forEach(this::startThread);
-    }
 
-    private void startThread(int partition) {
-        Threads.listener("leasehold-events-" + name).start(() -> follow(partition));
-    }
+        Position position() {
+            return Objects.requireNonNull(position.get());
+        }
 
-    private void follow(int partition) {
-        while (isActive()) {
-            try {
-                if (partition >= source.get().partitions()) {
-                    pacing.pause(OUTAGE_PAUSE_NANOS);
-                } else if (advance(partition).remaining() == 0) {
-                    source.get().awaitEvents(partition, positions.get(partition));
-                }
-            } catch (LeaseException e) {
-                if (e instanceof NoSuchNameException || e instanceof NodeRestartedException || Rejections.isOfPolicy(e)) {
-                    fail(e);
-                } else {
-                    LOG.log(Level.DEBUG, "the listener of '" + name + "' will try again", e);
-                    pacing.pause(OUTAGE_PAUSE_NANOS);
-                }
-            } catch (IllegalStateException _) {
-                // The program has closed the handle or its session.
-                isClosed = true;
-            } catch (RuntimeException e) {
-                fail(e);
+        void withdraw() {
+            Future<?> read = parked;
+            if (read != null) {
+                read.cancel(false);
             }
         }
     }
 
-    /// Reads a page, and delivers it unless another thread has been faster.
-    private EventPage advance(int partition) {
-        Position after = positions.get(partition);
-        EventPage page = source.get().events(partition, after);
+    /// Creates a follower; [#start()] must follow.
+    public EventReader(String name, Share<? extends EventSource> source, LongSupplier clock, Consumer<ChangeEvent> listener,
+            Runnable onMissed) {
+        this.name = name;
+        this.source = source;
+        this.clock = clock;
+        this.listener = listener;
+        this.onMissed = onMissed;
+        threads = Threads.listener("leasehold-events-" + name);
+    }
+
+    /// Returns when it knows the ends of all logs.
+    public void start() {
+        while (cursors.size() < source.get().partitions()) {
+            cursors.add(new Cursor(cursors.size(), source.get().events(cursors.size(), Position.NONE).next()));
+        }
+        source.watchClose(closer);
+        List.copyOf(cursors).forEach(cursor -> park(cursor, 0));
+    }
+
+    private void startJob(Runnable job) {
+        threads.start(() -> {
+            Thread.currentThread().setContextClassLoader(loader);
+            job.run();
+        });
+    }
+
+    /// It does not block beyond `lingerNanos`, so any thread may call it.
+    private void park(Cursor cursor, long lingerNanos) {
+        Position after = cursor.position();
+        long parkedNanos = clock.getAsLong();
+        CompletableFuture<Optional<EventPage>> read = tryPark(cursor, after, lingerNanos);
+        cursor.parked = read;
+        if (!isActive()) {
+            cursor.withdraw();
+            return;
+        }
+        CompletableFuture<?> _ = read.exceptionally(_ -> Optional.empty()).thenAccept(page -> {
+            if (page.isPresent()) {
+                receive(cursor, after, page.get());
+            } else {
+                readAfter(cursor.wasEmpty ? POLL_NANOS - (clock.getAsLong() - parkedNanos) : 0, cursor);
+            }
+        });
+    }
+
+    private CompletableFuture<Optional<EventPage>> tryPark(Cursor cursor, Position after, long lingerNanos) {
+        try {
+            return isActive() ? source.get().parkRead(cursor.partition, after, lingerNanos)
+                    : CompletableFuture.completedFuture(Optional.empty());
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private void receive(Cursor cursor, Position after, EventPage page) {
+        cursor.wasEmpty = page.events().isEmpty() && !page.isGap();
+        if (cursor.wasEmpty) {
+            cursor.position.compareAndSet(after, page.next());
+            park(cursor, 0);
+            return;
+        }
+        deliveries.execute(() -> {
+            try {
+                deliver(cursor, after, page);
+                // The pages of other partitions would have to wait.
+                park(cursor, cursors.size() == 1 ? LINGER_NANOS : 0);
+            } catch (RuntimeException e) {
+                recover(cursor, e);
+            }
+        });
+    }
+
+    private void readAfter(long pauseNanos, Cursor cursor) {
+        if (pauseNanos > 0) {
+            Future<?> _ = HandleTimer.after(pauseNanos, () -> readAfter(0, cursor));
+        } else if (isActive()) {
+            startJob(() -> read(cursor));
+        }
+    }
+
+    /// Takes the long way. That may block, so it runs beside the deliveries of other partitions.
+    private void read(Cursor cursor) {
+        try {
+            if (cursor.partition >= source.get().partitions()) {
+                readAfter(OUTAGE_PAUSE_NANOS, cursor);
+            } else if (isActive()) {
+                Position after = cursor.position();
+                EventPage page = source.get().events(cursor.partition, after);
+                receive(cursor, after, page);
+            }
+        } catch (RuntimeException e) {
+            recover(cursor, e);
+        }
+    }
+
+    private void recover(Cursor cursor, RuntimeException e) {
+        if (e instanceof IllegalStateException) {
+            // The program has closed the handle or its session.
+            close();
+        } else if (!(e instanceof LeaseException typed) || e instanceof NoSuchNameException || e instanceof NodeRestartedException
+                || Rejections.isOfPolicy(typed)) {
+            fail(e);
+        } else {
+            LOG.log(Level.DEBUG, "the listener of '" + name + "' will try again", e);
+            readAfter(OUTAGE_PAUSE_NANOS, cursor);
+        }
+    }
+
+    /// Delivers a page unless another thread has been faster.
+    private void deliver(Cursor cursor, Position after, EventPage page) {
         delivering.lock();
         try {
-            if (positions.get(partition).equals(after)) {
-                positions.set(partition, page.next());
+            if (cursor.position.compareAndSet(after, page.next())) {
                 page.events().forEach(event -> tell(() -> listener.accept(event)));
                 if (page.isGap()) {
                     followNewPartitions();
                     tell(onMissed);
                 }
             }
-            return page;
         } finally {
             delivering.unlock();
         }
     }
 
     private void followNewPartitions() {
-        while (positions.size() < source.get().partitions()) {
-            positions.add(Position.NONE);
-            startThread(positions.size() - 1);
+        while (cursors.size() < source.get().partitions()) {
+            cursors.add(new Cursor(cursors.size(), Position.NONE));
+            readAfter(0, cursors.getLast());
         }
     }
 
@@ -129,6 +231,7 @@ public final class EventReader {
         try {
             if (isActive()) {
                 failure = cause;
+                withdraw();
                 LOG.log(Level.WARNING, "the listener of ''{0}'' gets no more events: {1}", name, cause.getMessage());
                 run(onMissed);
             }
@@ -144,20 +247,29 @@ public final class EventReader {
             throw cause;
         }
         for (int i = 0; i < source.get().partitions() && isActive() && !delivering.isHeldByCurrentThread(); i++) {
-            EventPage first = advance(i);
+            Cursor cursor = cursors.get(i);
+            EventPage first = advance(cursor);
             long end = first.next().sequence() + first.remaining();
             // A rival may have moved the position within a log that the first page has found gone.
-            for (EventPage page = first; isActive() && !hasReached(i, first.next().log(), end)
+            for (EventPage page = first; isActive() && !hasReached(cursor, first.next().log(), end)
                     && page.next().log() == first.next().log();) {
-                page = advance(i);
+                page = advance(cursor);
             }
         }
     }
 
-    private boolean hasReached(int partition, long log, long sequence) {
+    private EventPage advance(Cursor cursor) {
+        Position after = cursor.position();
+        EventPage page = source.get().events(cursor.partition, after);
+        deliver(cursor, after, page);
+        return page;
+    }
+
+    private boolean hasReached(Cursor cursor, long log, long sequence) {
         delivering.lock();
         try {
-            return positions.get(partition).log() == log && positions.get(partition).sequence() >= sequence;
+            Position position = cursor.position();
+            return position.log() == log && position.sequence() >= sequence;
         } finally {
             delivering.unlock();
         }
@@ -169,5 +281,11 @@ public final class EventReader {
 
     public void close() {
         isClosed = true;
+        withdraw();
+    }
+
+    private void withdraw() {
+        source.unwatchClose(closer);
+        cursors.forEach(Cursor::withdraw);
     }
 }

@@ -6,6 +6,7 @@ import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Ints;
 import io.leasehold.structures.NearCache;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.events.Invalidator;
 import io.leasehold.structures.internal.client.map.state.NearEntries;
 import io.leasehold.structures.internal.protocol.map.EventPage;
@@ -18,6 +19,8 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -50,16 +53,22 @@ final class ReplicaEvents {
             // The numbers of the lost events have been given out again. This reads a gap.
             return read(Position.NONE, withValues);
         }
-        EventPage page = Decoder.read(ClusterClient.expect(response.answer(), NodeAnswer.Data.class, deadline).bytes(), EventPage::decode);
+        return pageOf(ClusterClient.expect(response.answer(), NodeAnswer.Data.class, deadline), response, after);
+    }
+
+    private static EventPage pageOf(NodeAnswer.Data data, Response response, Position after) {
+        EventPage page = Decoder.read(data.bytes(), EventPage::decode);
         long log = after.equals(Position.NONE) ? response.position().termId() : after.log();
         return new EventPage(new Position(log, page.next().sequence(), response.position()), page.remaining(), page.isGap(), page.events());
     }
 
-    void await(Position after) {
-        Request.Events request = new Request.Events(place.slot(), after.sequence(), false, trustsClocks, true);
-        RetryDeadline deadline = client.begin(what);
-        NodeAnswer answer = client.ask(place.group(), request, deadline).response().answer();
-        NodeAnswer.Value _ = ClusterClient.expect(answer, NodeAnswer.Value.class, deadline);
+    /// See [EventSource#parkRead].
+    CompletableFuture<Optional<EventPage>> park(Position after, long lingerNanos) {
+        Request.Events request = new Request.Events(place.slot(), after.sequence(), true, trustsClocks, true);
+        return EventSource.pageOf(client.park(after.since(), place.group(), request, lingerNanos), bytes -> {
+            Response response = Response.decode(bytes);
+            return response.answer() instanceof NodeAnswer.Data data ? Optional.of(pageOf(data, response, after)) : Optional.empty();
+        });
     }
 
     /// The value of a key, from the near cache if that has it.

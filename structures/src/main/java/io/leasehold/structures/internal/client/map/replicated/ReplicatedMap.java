@@ -34,6 +34,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -192,8 +194,8 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
-    public void awaitEvents(int partition, Position after) {
-        partitions.get(partition).events.await(after);
+    public CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos) {
+        return partitions.get(partition).events.park(after, lingerNanos);
     }
 
     @Override

@@ -4,7 +4,9 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.handle.PinnedStructure;
@@ -18,6 +20,8 @@ import io.leasehold.structures.internal.client.map.engine.ManagedDriver;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.engine.MapWalk;
 import io.leasehold.structures.internal.client.map.engine.ReadReports;
+import io.leasehold.structures.internal.client.map.events.EventCalls;
+import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
@@ -34,9 +38,9 @@ import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -46,9 +50,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Implements a map whose handle changes the entries in remote memory itself, or has the node do the same by calls. Thread-safe.
 public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
-    private static final Duration EVENT_WAIT = Duration.ofSeconds(1);
-    private static final long EVENT_POLL_NANOS = 20_000_000;
-
     private final EngineRunner<MapEngine<K, V>> calls;
     private final JanitorTimer<K, V> janitor;
     private final ReadReports<K, V> reports;
@@ -239,16 +240,12 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         }
     }
 
-    /// Returns whether the log has grown. The next read of it reports a failure.
-    boolean awaitEvents(Position after) {
+    /// See [EventSource#parkRead]. The last engine serves even if its attachment is retired, since the read needs only the session.
+    CompletableFuture<Optional<EventPage>> parkRead(Position after, long lingerNanos) {
         MapContext<K, V> context = context();
-        CompletableFuture<Boolean> change = ((HeapMemory) context.memory())
-                .awaitChange(Map.of(context.root().eventsAddress(), after.sequence()), EVENT_WAIT);
-        if (change == null || change.handle((_, failure) -> failure != null).join()) {
-            pacing().pause(EVENT_POLL_NANOS);
-            return false;
-        }
-        return change.join();
+        ResidentCaller caller = Objects.requireNonNull(CallLink.callerOf(CallLink.homeOf(context.memory())));
+        return caller.parks() ? EventCalls.park(caller, after, lingerNanos)
+                : EventCalls.awaitWord((HeapMemory) context.memory(), context.root().eventsAddress(), after);
     }
 
     /// The statistics of a cache, with this handle's reads so far.

@@ -5,6 +5,8 @@ import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +40,7 @@ public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
     }
 
     @Override
-    default void awaitEvents(int partition, Position after) {
-        boolean _ = onPartition(partition, map -> map.awaitEvents(after));
+    default CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos) {
+        return onPartition(partition, map -> map.parkRead(after, lingerNanos));
     }
 }

@@ -1,0 +1,136 @@
+package io.leasehold.replication;
+
+import static io.leasehold.rig.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.MapBuilder;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.Subscription;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.LockStep;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What an event costs on its way from a write to a listener, and what a subscription costs while it waits.
+@Timeout(120)
+final class EventCostsTest {
+    private static MapBuilder<Integer, Integer> map(Leasehold client) {
+        return client.map("costs", Codec.INT, Codec.INT).timeout(LONG).events();
+    }
+
+    /// The calls in flight on the busiest connection.
+    private static long calls(TestNode node) {
+        return node.embedded().limits().stream().filter(usage -> usage.limit() == Limit.CALLS).mapToLong(LimitUsage::used).sum();
+    }
+
+    private static long listenerThreads() {
+        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().equals("leasehold-events-costs")).count();
+    }
+
+    private static void assertOneMessage(TestCluster cluster, RemoteHashMap<Integer, Integer> written) throws Exception {
+        try (LockStep steps = new LockStep(cluster.nodes().stream().mapToInt(TestNode::port).toArray());
+                Leasehold far = Leasehold.builder().nodes(steps.list())
+                        .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect()) {
+            Semaphore heard = new Semaphore(0);
+            Subscription subscription = far.map("costs", Codec.INT, Codec.INT).timeout(LONG).open()
+                    .listen(_ -> heard.release(), () -> { });
+            LockStep.Step event = () -> {
+                written.set(1, 1);
+                heard.acquire();
+            };
+
+            assertThat(steps.fewest(1, event, event).roundTrips()).isEqualTo(1);
+            Await.until(LONG, "the subscription has no thread", () -> listenerThreads() == 0);
+            assertThat(subscription.isActive()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void anEventTakesOneMessage(int nodes) throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(nodes).startAll()) {
+            MapBuilder<Integer, Integer> map = map(cluster.connect());
+            assertOneMessage(cluster, (nodes == 1 ? map : map.partitions(nodes)).open());
+        }
+    }
+
+    @Test
+    void aReplicatedEventTakesOneMessage(@TempDir Path root) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            assertOneMessage(cluster, map(cluster.connect()).replicas(1).open());
+        }
+    }
+
+    /// The local link has no streams, so its calls take a queue pair as those on a card do.
+    @ParameterizedTest
+    @EnumSource(value = Link.class, names = {"TCP", "LOCAL"})
+    void aHundredSubscriptionsWaitWithoutThreads_aSlowOneDelaysNoOther_andClosedOnesLeaveNothing(Link link) {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(link).startAll()) {
+            TestNode node = cluster.node(0);
+            RemoteHashMap<Integer, Integer> written = map(Leasehold.on(cluster.session("writer"))).open();
+            RemoteHashMap<Integer, Integer> watched = map(Leasehold.on(cluster.session("listener"))).open();
+            CompletableFuture<Void> gate = new CompletableFuture<>();
+            AtomicInteger heard = new AtomicInteger();
+            Subscription slow = watched.listen(_ -> gate.join(), () -> { });
+            List<Subscription> others = Stream.generate(() -> watched.listen(_ -> heard.incrementAndGet(), () -> { })).limit(99).toList();
+            Await.until(LONG, "all are parked", () -> calls(node) == 100 && listenerThreads() == 0);
+            assertThat(node.embedded().ledger().largestBytes(Purpose.CALLS)).as("their charge").isGreaterThan(64 << 10);
+
+            IntStream.range(0, 10).forEach(key -> written.set(key, key));
+            Await.until(LONG, "the others have all events", () -> heard.get() == 990);
+            Await.until(LONG, "only the slow one has a thread", () -> calls(node) == 99 && listenerThreads() == 1);
+            gate.complete(null);
+
+            others.forEach(Subscription::close);
+            Await.until(LONG, "one read is left", () -> calls(node) == 1);
+            watched.close();
+            assertThat(slow.isActive()).isFalse();
+            Await.until(LONG, "no read is left", () -> calls(node) == 0);
+        }
+    }
+
+    @Test
+    void aMoveAndADestroyEndAParkedRead() throws InterruptedException {
+        try (TestCluster cluster = TestCluster.inMemory(2).over(Link.TCP).startAll()) {
+            Leasehold owner = cluster.connect();
+            RemoteHashMap<Integer, Integer> written = map(owner).partitions(1).open();
+            BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+            Subscription subscription = map(cluster.connect()).open().listen(event -> heard.add(event.toString()), () -> heard.add("gap"));
+            Await.until(LONG, "it is parked", () -> calls(cluster.node(0)) + calls(cluster.node(1)) == 1);
+            int target = calls(cluster.node(0)) == 1 ? 1 : 0;
+
+            cluster.operator(0, 1).move("costs", 0, target);
+            assertThat(heard.take()).isEqualTo("gap");
+            written.set(1, 1);
+            assertThat(heard.take()).isEqualTo("created 1");
+            Await.until(LONG, "it has moved", () -> calls(cluster.node(target)) == 1 && calls(cluster.node(1 - target)) == 0);
+
+            owner.destroyMap("costs");
+            assertThat(heard.take()).isEqualTo("gap");
+            assertThat(subscription.isActive()).isFalse();
+        }
+    }
+}
