@@ -26,6 +26,4 @@ module io.leasehold.lease {
     uses io.leasehold.lease.NodeMonitor.Factory;
     uses io.leasehold.lease.call.CallProvider;
     uses io.leasehold.lease.internal.resident.ResidentProvider;
-
-    provides io.leasehold.lease.call.CallProvider with io.leasehold.lease.internal.node.call.WordWatcher;
 }

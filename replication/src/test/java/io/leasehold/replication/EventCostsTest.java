@@ -3,6 +3,7 @@ package io.leasehold.replication;
 import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.signals.Limit;
@@ -15,13 +16,17 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.structures.Subscription;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.LockStep;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -46,8 +51,12 @@ final class EventCostsTest {
         return node.embedded().limits().stream().filter(usage -> usage.limit() == Limit.CALLS).mapToLong(LimitUsage::used).sum();
     }
 
+    private static long threads(String name) {
+        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().equals(name)).count();
+    }
+
     private static long listenerThreads() {
-        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().equals("leasehold-events-costs")).count();
+        return threads("leasehold-events-costs");
     }
 
     private static void assertOneMessage(TestCluster cluster, RemoteHashMap<Integer, Integer> written) throws Exception {
@@ -109,6 +118,39 @@ final class EventCostsTest {
             watched.close();
             assertThat(slow.isActive()).isFalse();
             Await.until(LONG, "no read is left", () -> calls(node) == 0);
+        }
+    }
+
+    /// Released listeners wait for a word, and so do the consumers of a work queue.
+    @Test
+    void theEngineEndsAWaitForItsOwnWord_whichTheNodeDoesNotPoll() throws Exception {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll()) {
+            RemoteWorkQueue<Integer> jobs = cluster.connect().workQueue("jobs", Codec.INT).open();
+            jobs.add(0);
+            assertThat(jobs.receive(LONG).acknowledge()).isTrue();
+            FutureTask<?> received = new FutureTask<>(() -> jobs.receive(LONG));
+            Thread.ofPlatform().daemon().start(received);
+            Await.until(LONG, "it waits at the node", () -> calls(cluster.node(0)) == 1);
+
+            jobs.add(1);
+
+            assertThat(received.get()).isNotNull();
+            assertThat(Sets.difference(Thread.getAllStackTraces().keySet(), before)).extracting(Thread::getName)
+                    .doesNotContain("leasehold-node-watcher");
+        }
+    }
+
+    @Test
+    void aWaitForAReplicatedQueueHasNoThread(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            RemoteQueue<Integer> queue = cluster.connect().queue("queue", Codec.INT).timeout(LONG).replicas(1).open();
+            CompletableFuture<Integer> taken = queue.async().take();
+            Await.until(LONG, "it waits at the node without a thread", () -> calls(cluster.node(0)) == 1 && threads("leasehold-await") == 0);
+
+            queue.add(1);
+
+            assertThat(taken.join()).isEqualTo(1);
         }
     }
 

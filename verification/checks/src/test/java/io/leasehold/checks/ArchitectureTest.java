@@ -228,7 +228,7 @@ final class ArchitectureTest {
                         "Cluster", "ClusterNames", "ClusterNodes", "Connector", "ControlCall", "ControlChannel", "Fence", "LeaseWord",
                         "LoopBack", "Membership", "MemoryNode", "NodeCalls", "NodeMetrics", "NodeOptions", "Recovery", "Resizing",
                         "SessionCalls", "SessionCore", "SessionLife", "SessionOptions", "SessionTable", "SingleOperations", "SparePairs",
-                        "SystemClock", "WaitPolicy", "WordWatcher");
+                        "SystemClock", "WaitPolicy");
     }
 
     private static List<String> usersOf(Predicate<AccessTarget> wanted) {

@@ -180,6 +180,32 @@ final class CrossVersionTest {
         }
     }
 
+    static Stream<Arguments> nodesWithEvents() {
+        return Tier.of(Stream.of(Release.V0_5_0), Stream.of(Release.values()).filter(release -> release.isAtLeast(Release.V0_3_0)))
+                .flatMap(release -> Stream.of(Version.of(release), CURRENT)
+                        .flatMap(version -> Stream.of(arguments(release, version, false), arguments(release, version, true))));
+    }
+
+    @ParameterizedTest(name = "a client of {0} with a node of {1}, replicated: {2}")
+    @MethodSource("nodesWithEvents")
+    void eachClientHearsTheWritesOfTheOther(Release release, Version version, boolean isReplicated, @TempDir Path directory)
+            throws Exception {
+        try (TestCluster nodes = isReplicated ? Version.startDurable(List.of(version), directory) : Version.start(List.of(version));
+                ReleasedClient released = ReleasedClient.of(release, ListeningClient.class, Link.TCP, nodes.endpoints());
+                ListeningClient current = new ListeningClient(Link.TCP, nodes.endpoints())) {
+            ListeningClient.Step listen = isReplicated ? ListeningClient.Step.LISTEN_TO_REPLICAS : ListeningClient.Step.LISTEN;
+            released.run(listen);
+            current.run(listen);
+
+            released.run(ListeningClient.Step.WRITE);
+            current.run(ListeningClient.Step.HEAR);
+            released.run(ListeningClient.Step.HEAR);
+            current.run(ListeningClient.Step.WRITE);
+            released.run(ListeningClient.Step.HEAR);
+            current.run(ListeningClient.Step.HEAR);
+        }
+    }
+
     static Stream<Arguments> nodesSince050() {
         return Stream.of(Release.values()).filter(release -> release.isAtLeast(Release.V0_5_0)).flatMap(release -> {
             Version old = Version.of(release);

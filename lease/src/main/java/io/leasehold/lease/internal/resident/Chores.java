@@ -18,6 +18,12 @@ public interface Chores {
     /// As [ResidentMemory#tryReserve] for data, within a chore. Only this lets a chore's heap grow for data, by a short chunk.
     boolean tryReserveFresh(int lengthBytes);
 
+    /// Completes the clients' waits for the words that the engine has just changed, which the node would otherwise find by polling.
+    void announce();
+
+    /// Promises that only the engine changes a word of the root, and [announces][#announce] each change. The node then does not poll it.
+    void own(long address);
+
     /// Makes the heap that of a cache, which leaves memory to others, and gives chunks back when they need more.
     void beCache(Usage usage, Evacuator evacuator);
 

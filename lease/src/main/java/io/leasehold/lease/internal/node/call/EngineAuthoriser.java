@@ -100,7 +100,7 @@ public final class EngineAuthoriser {
         this.timerQueue = timerQueue;
         choresHost = new EngineChores.Host(controlThread,
                 MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), timerQueue, heaps, options.clock(),
-                this::rest);
+                this::rest, new WordWatcher());
         inspections = new Inspections(choresHost, this::inspectionOf);
     }
 
@@ -111,6 +111,10 @@ public final class EngineAuthoriser {
 
     private Duration permitTerm() {
         return Comparators.min(PERMIT_TERM, options.maxTerm());
+    }
+
+    WordWatcher watcher() {
+        return choresHost.watcher();
     }
 
     Heaps heaps() {

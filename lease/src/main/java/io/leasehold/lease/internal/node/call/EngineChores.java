@@ -11,6 +11,8 @@ import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.lease.internal.time.TimerQueue.Timer;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -30,6 +32,8 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     private final long firstAddress;
     private final Host host;
     private final Timer<Runnable> timer = new Timer<>(this::onTimer);
+    /// The offsets of the words that only the engine writes.
+    private final Set<Long> owned = ConcurrentHashMap.newKeySet();
     private volatile boolean isAllowed;
     private volatile boolean mayGrow;
     // Only the control thread uses these.
@@ -41,7 +45,7 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     /// @param worker runs one job after the other
     /// @param onRest does [Chores#rest] on the control thread
     record Host(Executor controlThread, Executor worker, TimerQueue<Runnable> timerQueue, EngineAuthoriser.Heaps heaps,
-            LongSupplier clock, Consumer<NodeHeap> onRest) {
+            LongSupplier clock, Consumer<NodeHeap> onRest, WordWatcher watcher) {
     }
 
     EngineChores(NodeHeap heap, EngineHeapLock residence, long firstAddress, Host host) {
@@ -111,6 +115,17 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     }
 
     @Override
+    public void announce() {
+        host.watcher.check(heap.id());
+    }
+
+    @Override
+    public void own(long address) {
+        owned.add(address - firstAddress);
+        host.watcher.own(address - firstAddress);
+    }
+
+    @Override
     public void beCache(Usage usage, Evacuator evacuator) {
         host.controlThread.execute(() -> {
             if (!isClosed) {
@@ -151,6 +166,7 @@ final class EngineChores implements Chores, EngineHeapLock.Guest {
     void close() {
         isClosed = true;
         review();
+        owned.forEach(host.watcher::disown);
         host.timerQueue.cancel(timer);
         host.heaps.caches().remove(heap);
     }

@@ -58,7 +58,7 @@ public final class NodeCalls {
     public NodeCalls(NodeOptions options, NodeFabric fabric, @Nullable CallProvider replication, EngineAuthoriser authoriser,
             Executor controlThread, Closer closer) {
         threadName = "leasehold-node-" + options.node();
-        providers = new Providers(replication);
+        providers = new Providers(authoriser.watcher(), replication);
         isDurable = replication != null;
         this.authoriser = authoriser;
         this.fabric = fabric;

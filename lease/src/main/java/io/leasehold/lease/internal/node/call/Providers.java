@@ -20,10 +20,11 @@ final class Providers {
     private final Map<String, CallProvider> byName = new TreeMap<>();
     private final @Nullable String replication;
 
-    /// Instantiates all providers, and adds `given`.
+    /// Instantiates all providers, and adds `watcher` and `given`.
     ///
     /// @throws IllegalArgumentException if a name is invalid or taken twice
-    Providers(@Nullable CallProvider given) {
+    Providers(WordWatcher watcher, @Nullable CallProvider given) {
+        byName.put(watcher.name(), watcher);
         replication = given == null ? null : given.name();
         if (given != null) {
             byName.put(given.name(), given);

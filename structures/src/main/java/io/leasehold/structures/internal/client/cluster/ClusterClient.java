@@ -49,6 +49,8 @@ public final class ClusterClient {
     /// A group forgets a lane after twice as long.
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
+    /// What follows a watch may block, so it must not run on the thread that reads the responses.
+    private static final Threads.Starter WATCH_ENDS = Threads.waiter("leasehold-await");
     private static final long UPGRADE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(7);
     private static final long UPGRADE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -286,35 +288,41 @@ public final class ClusterClient {
     /// Waits at the leader until a queue may have an element, or room. It completes early if that node fails or ceases to lead.
     public CompletableFuture<?> await(Place place, boolean forRoom) {
         CompletableFuture<?> over = new CompletableFuture<>();
-        byte[] request = new Request(peers.cluster(), place.group(), new Request.Await(place.slot(), forRoom)).encode();
-        Threads.waiter("leasehold-await").start(() -> {
-            try {
-                int leader = contact(place.group()).leader;
-                NodeAnswer answer;
-                do {
-                    answer = peers.call(leader, request, AWAIT_TIMEOUT).answer();
-                } while (!over.isDone() && answer instanceof NodeAnswer.Value(long isReady) && isReady == 0);
-                over.complete(null);
-            } catch (RuntimeException e) {
-                hasLostWatch = true;
-                over.completeExceptionally(e);
-            }
-        });
+        watch(place.group(), new Request.Await(place.slot(), forRoom), over);
         return over;
+    }
+
+    private void watch(int group, Request.Await request, CompletableFuture<?> over) {
+        CompletableFuture<?> _ = park(LogPosition.NONE, group, request, AWAIT_TIMEOUT, 0).thenApply(Response::decode)
+                .handle((response, failure) -> {
+            if (failure != null) {
+                hasLostWatch = true;
+                WATCH_ENDS.start(() -> over.completeExceptionally(failure));
+            } else if (!over.isDone() && response.answer() instanceof NodeAnswer.Value(long isReady) && isReady == 0) {
+                watch(group, request, over);
+            } else {
+                WATCH_ENDS.start(() -> over.complete(null));
+            }
+            return true;
+        });
     }
 
     /// Sends a request that waits at the last leader of `group`, and returns the encoded response. It makes one attempt, and only on a link
     /// that is open. See [ResidentCaller#park].
-    public CompletableFuture<byte[]> park(LogPosition since, int group, Request.Body body, long lingerNanos) {
-        requireOpen();
-        int leader = contact(group).leader;
-        if (leader < 0) {
-            throw NodeUnavailableException.of("the leader of group " + group + " is unknown", null);
+    public CompletableFuture<byte[]> park(LogPosition since, int group, Request.Body body, Duration limit, long lingerNanos) {
+        try {
+            requireOpen();
+            int leader = contact(group).leader;
+            if (leader < 0) {
+                throw NodeUnavailableException.of("the leader of group " + group + " is unknown", null);
+            }
+            Links.Link link = peers.openLink(leader);
+            Premise premise = binding == null || !link.takesPremises().get() ? Premise.NONE : binding.premise(since);
+            byte[] request = new Request(peers.cluster(), group, body, premise).encode();
+            return link.caller().park(Request.PROVIDER, request, true, limit, lingerNanos);
+        } catch (LeaseException | IllegalStateException e) {
+            return CompletableFuture.failedFuture(e);
         }
-        Links.Link link = peers.openLink(leader);
-        Premise premise = binding == null || !link.takesPremises().get() ? Premise.NONE : binding.premise(since);
-        byte[] request = new Request(peers.cluster(), group, body, premise).encode();
-        return link.caller().park(Request.PROVIDER, request, true, Duration.ofNanos(ATTEMPT_NANOS), lingerNanos);
     }
 
     /// Refuses further operations, and waits up to the timeout for the commands in flight. The sessions belong to the program's.

@@ -35,6 +35,7 @@ final class Publisher {
     Publisher(ResidentMemory memory, MapRoot root) {
         this.memory = memory;
         watched = root.eventsAddress();
+        memory.chores().own(watched);
         log = new EventLog(memory.nanos() ^ Long.reverse(root.address()), memory.payer(), memory.name());
     }
 
@@ -57,6 +58,7 @@ final class Publisher {
         }
         // Clients of 0.5.0 and earlier wait for this word.
         memory.setWord(watched, log.last());
+        memory.chores().announce();
         if (!isCompletionDue && !parked.isEmpty()) {
             // The events of a batch then share a page, and a listener finds their changes in the map.
             isCompletionDue = true;

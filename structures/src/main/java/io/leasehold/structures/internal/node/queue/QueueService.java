@@ -65,6 +65,7 @@ public final class QueueService implements Service {
                 query(type, operation, results);
             } else if (mayWrite) {
                 update(type, operation, results);
+                memory.chores().announce();
             } else {
                 throw new Declined("a query must not write");
             }

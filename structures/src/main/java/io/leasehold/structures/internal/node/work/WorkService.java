@@ -33,6 +33,8 @@ public final class WorkService implements Service {
         // Ids start at the node's clock, so that they differ from those of an earlier queue of this name. No queue takes one job per
         // nanosecond, so the ids cannot overtake the clock.
         state = new WorkState(WorkRoot.decode(memory.name(), MemorySegment.ofArray(root)), startNanos & (Long.MAX_VALUE >> 1));
+        memory.chores().own(WorkRoot.readyWord(memory.root(), false));
+        memory.chores().own(WorkRoot.readyWord(memory.root(), true));
     }
 
     @Override
@@ -66,6 +68,7 @@ public final class WorkService implements Service {
         charge.set(state.sizeBytes());
         memory.setWord(WorkRoot.readyWord(memory.root(), false), state.readyMicros(false));
         memory.setWord(WorkRoot.readyWord(memory.root(), true), state.readyMicros(true));
+        memory.chores().announce();
     }
 
     private void configure(ByteBuffer stated) {

@@ -19,6 +19,7 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads the events of one partition of a replicated map, and keeps the near cache valid by them. Thread-safe.
 final class ReplicaEvents {
     private static final int NEAR_BYTES_MAX = 16 << 10;
+    private static final Duration PARK_TIMEOUT = Duration.ofNanos(ClusterClient.ATTEMPT_NANOS);
     private static final Hasher64 HASHER = Hashing.xxh3_64();
 
     private final ClusterClient client;
@@ -65,7 +67,7 @@ final class ReplicaEvents {
     /// See [EventSource#parkRead].
     CompletableFuture<Optional<EventPage>> park(Position after, long lingerNanos) {
         Request.Events request = new Request.Events(place.slot(), after.sequence(), true, trustsClocks, true);
-        return EventSource.pageOf(client.park(after.since(), place.group(), request, lingerNanos), bytes -> {
+        return EventSource.pageOf(client.park(after.since(), place.group(), request, PARK_TIMEOUT, lingerNanos), bytes -> {
             Response response = Response.decode(bytes);
             return response.answer() instanceof NodeAnswer.Data data ? Optional.of(pageOf(data, response, after)) : Optional.empty();
         });
