@@ -236,8 +236,9 @@ public final class EngineHeapLock {
         if (gate.hasQueuedThreads()) {
             gate.unlock();
             takeGate();
-            requireGuest();
         }
+        // An optional step, such as a merge, may have passed over the end of the admission at an earlier pause.
+        requireGuest();
     }
 
     private Guest requireGuest() {
