@@ -144,6 +144,21 @@ final class RecordedStructureCallsTest {
     }
 
     @Test
+    void aClear_whoseRepetitionRemovesNothing() {
+        var map = client.map("recorded", RAW, RAW).open();
+        map.putAll(Map.of(1, 1, 2, 2));
+        String handle = expect("01 01 01" + CODEC + CODEC, "00" + PLACE).substring(2);
+        expect("01 03" + handle + "fb 00000000", "01");
+        expect("01 04" + handle + "00 0000000000000001 fb 0000", "01");
+        expect("01 04" + handle + "00 0000000000000002 fb 7fffffff", "00 00100000 00000000");
+        String clear = "01 04" + handle + "00 0000000000000003 fb 00000000";
+        expect(clear, "00 00100000 00000002");
+        map.set(3, 3);
+        expect(clear, "00 00100000 00000002");
+        assertThat(map).isEqualTo(Map.of(3, 3));
+    }
+
+    @Test
     void theAdditionsForAMap() {
         client.map("recorded", RAW, RAW).open();
         expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);

@@ -60,7 +60,9 @@ public enum Feature {
     /// A stream for providers over TCP costs the node no thread before its first call.
     UNUSED_STREAMS(25),
     /// The resident engine parks requests, and the node accepts a stream for them.
-    PARKING(28);
+    PARKING(28),
+    /// The resident engine clears a map.
+    CLEARING(29);
 
     private final int bit;
 
@@ -74,7 +76,7 @@ public enum Feature {
         for (Feature feature : values()) {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
-                case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING -> hasEngine;
+                case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING, CLEARING -> hasEngine;
                 case STREAMS, UNUSED_STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;

@@ -29,6 +29,9 @@ public interface ResidentCaller extends Caller {
     /// Whether the node offers `Feature.EXPIRY`.
     boolean removesExpired();
 
+    /// Whether the node offers `Feature.CLEARING`.
+    boolean clearsMaps();
+
     /// Whether the node offers `Feature.PARKING`.
     boolean parks();
 

@@ -376,6 +376,11 @@ final class RecordedControlProtocolTest {
     }
 
     @Test
+    void theOfferToClearMapsKeepsItsBit() {
+        assertThat(Feature.decode(new byte[] {0, 0, 0, 32})).containsExactly(Feature.CLEARING);
+    }
+
+    @Test
     void viewsAreAsRecorded() throws MalformedMessageException {
         assertRecorded(new ControlMessage.View(1, true, new UUID(2, 3)),
                 "044c3a00290000000807060504030201" + "0100000000000000" + "01" + "0200000000000000" + "0300000000000000");

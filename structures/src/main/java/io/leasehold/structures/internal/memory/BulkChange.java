@@ -2,12 +2,13 @@ package io.leasehold.structures.internal.memory;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the changes of an operation with many steps, so that its failure does not claim that nothing was changed. Not thread-safe.
+/// Counts the changes of an operation with many steps, so that its failure does not claim that nothing was changed. Thread-safe.
 public final class BulkChange {
-    private long count;
+    private final AtomicLong count = new AtomicLong();
 
     private BulkChange() {
     }
@@ -17,25 +18,25 @@ public final class BulkChange {
         BulkChange bulk = new BulkChange();
         try {
             steps.accept(bulk);
-            return bulk.count;
+            return bulk.count();
         } catch (LeaseException e) {
-            throw bulk.count > 0 ? e.afterPartialEffect() : e;
+            throw bulk.count() > 0 ? e.afterPartialEffect() : e;
         }
     }
 
     /// Notes the result of one step.
     public void note(boolean hasChanged) {
-        count += hasChanged ? 1 : 0;
+        note(hasChanged ? 1 : 0);
     }
 
     /// Notes a step with any number of changes.
     public void note(int changes) {
-        count += changes;
+        count.addAndGet(changes);
     }
 
     /// The changes that were noted so far.
     public long count() {
-        return count;
+        return count.get();
     }
 
     /// Returns the one of two failures that the caller has to know, which is an unknown outcome if there is one. Both may be the same

@@ -183,6 +183,11 @@ public final class SessionCalls {
         }
 
         @Override
+        public boolean clearsMaps() {
+            return connector.isOffered(Feature.CLEARING);
+        }
+
+        @Override
         public boolean parks() {
             return connector.isOffered(Feature.PARKING);
         }

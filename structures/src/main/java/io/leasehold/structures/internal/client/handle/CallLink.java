@@ -119,6 +119,11 @@ public final class CallLink {
         return route != null && isChosen && route.caller.removesExpired();
     }
 
+    /// Whether the attachment writes by calls, and its node can clear a map.
+    public boolean leavesClearingToNode() {
+        return route != null && (isChosen || isRequired) && route.caller.clearsMaps();
+    }
+
     /// Whether calls are the attachment's path.
     public boolean isChosen() {
         return isChosen;

@@ -7,8 +7,10 @@ import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
 import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.node.map.ResidentClear;
 import io.leasehold.structures.internal.node.map.ResidentMap;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
+import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.Expired;
@@ -432,6 +434,17 @@ public final class ManagedMap {
             }
         }
         throw Declined.busy("a client keeps moving the entry");
+    }
+
+    /// See [ResidentClear#run]. At the first position it also ends all loads.
+    public Cleared clear(int position) {
+        if (position == 0) {
+            claims.endAll();
+        }
+        return map.clearer().run(position, hash -> {
+            claims.end(hash);
+            return remove(hash, ChangeEvent.Type.REMOVED);
+        });
     }
 
     /// Removes the entries of one subtable that have expired.

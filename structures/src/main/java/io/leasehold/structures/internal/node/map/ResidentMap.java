@@ -57,7 +57,9 @@ public final class ResidentMap {
     private @Nullable ResidentResizer resizer;
     private @Nullable Prefetcher prefetcher;
     private @Nullable ResidentScan scan;
+    private @Nullable ResidentClear clear;
     private int removals;
+    private long readBytes;
     private boolean hasMetResize;
     private boolean readsLongValues;
 
@@ -257,6 +259,18 @@ public final class ResidentMap {
         return scan;
     }
 
+    public ResidentClear clearer() {
+        if (clear == null) {
+            clear = new ResidentClear(memory, this, new ResidentSubtable(memory, directory, root.shape()));
+        }
+        return clear;
+    }
+
+    /// How much of their entries the lookups have read so far, at most.
+    long readBytes() {
+        return readBytes;
+    }
+
     /// As [#find] without the value, for the entry whose block begins at `address`. It sets the key as [#anyKey] does.
     public @Nullable BlockBuffer findAt(long address) {
         if (memory.word(address) != firstWord) {
@@ -344,6 +358,7 @@ public final class ResidentMap {
                 || (readsValue && !isValueLeft && !found.isValueIntact())) {
             throw Declined.damaged("a block is not intact");
         }
+        readBytes += readsValue ? found.blockBytes() : keyEnd;
         return keyBytes == ANY_KEY || found.hasKey(source, keyAt, keyBytes);
     }
 

@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.format.map.HeaderWord;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.SlotWord;
 import io.leasehold.structures.internal.format.map.SubtableShape;
+import java.util.Arrays;
 
 /// Holds one whole subtable, as the engine has read it. It is reused from subtable to subtable. Not thread-safe.
 final class ResidentSubtable {
@@ -104,6 +105,35 @@ final class ResidentSubtable {
             hashes[i] = isEntry(i) ? BlockBuffer.hashAddress(SlotWord.address(words[i])) : address;
         }
         memory.gather(hashes, hashes.length);
+    }
+
+    /// Reads the hashes of the entries from a [position][HashBits#position] on, for [#sortedHash], and returns how many there are.
+    int sortHashes(int from) {
+        int entries = 0;
+        for (int i = 0; i < words.length; i++) {
+            if (isEntry(i)) {
+                hashes[entries++] = BlockBuffer.hashAddress(SlotWord.address(words[i]));
+            }
+        }
+        memory.gather(hashes, entries);
+        int count = 0;
+        for (int i = 0, entry = 0; entry < entries; i++) {
+            if (isEntry(i)) {
+                long hash = hashes[entry++];
+                requireOwn(i, hash);
+                if (HashBits.position(hash) >= from) {
+                    // A position is the low bits of a hash in reverse, and has no sign.
+                    hashes[count++] = Long.reverse(hash) ^ Long.MIN_VALUE;
+                }
+            }
+        }
+        Arrays.sort(hashes, 0, count);
+        return count;
+    }
+
+    /// One of those hashes, in the order of their positions.
+    long sortedHash(int rank) {
+        return Long.reverse(hashes[rank] ^ Long.MIN_VALUE);
     }
 
     /// The hash of the entry at `index`.

@@ -16,6 +16,7 @@ import io.leasehold.structures.internal.node.map.ResidentMap;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
+import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
@@ -119,6 +120,10 @@ public final class MapService implements Service {
             results.room(1).put((byte) (isMade ? 1 : 0));
             return;
         }
+        if (code == MapProtocol.CLEAR) {
+            clear(Math.clamp(operations.getInt(), 0, ScanPage.END));
+            return;
+        }
         isBatch = code == MapProtocol.BATCH;
         isTimed = (isBatch || code == MapProtocol.SCAN ? operations.get() : code) != 0;
         long clientNanos = operations.getLong();
@@ -164,10 +169,31 @@ public final class MapService implements Service {
         results.bytes().putInt(start, next);
     }
 
-    private boolean trySwapJanitorWord(long address, long expected, long desired) {
+    private void clear(int position) {
+        requireUpdate();
+        Cleared cleared = managed != null ? managed.clear(position) : map.clearer().run(position, this::remove);
+        results.room(2 * Integer.BYTES).putInt(cleared.next()).putInt(cleared.removed());
+    }
+
+    private boolean remove(long hash) {
+        map.anyKey(hash);
+        for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+            boolean isFound = map.find(false) != null;
+            if (map.tryRemove()) {
+                return isFound;
+            }
+        }
+        throw Declined.busy("other clients keep changing the entry");
+    }
+
+    private void requireUpdate() {
         if (!mayWrite) {
             throw new Declined("a query must not write");
         }
+    }
+
+    private boolean trySwapJanitorWord(long address, long expected, long desired) {
+        requireUpdate();
         if (memory.isLocked(map.root().janitorAddress(), MapRoot.JANITOR_BYTES) || memory.word(address) != expected) {
             return false;
         }

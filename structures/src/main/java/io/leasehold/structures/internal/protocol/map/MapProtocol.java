@@ -22,6 +22,13 @@ import java.util.List;
 /// janitor    = -4:u8 isDue:u8 expected:u64 desired:u64      results = isMade:u8
 /// ```
 /// The last is a CAS of the janitor's cursor or due time. An expiry in a query removes nothing.
+///
+/// A node with the feature `CLEARING` removes the entries from a [position][ScanPage] to before `next`, and some that have that position.
+/// At the position 0 it also ends the loads of a cache.
+///
+/// ```
+/// clear      = -5:u8 position:u32          results = next:u32 removed:u32
+/// ```
 public final class MapProtocol {
     /// The code of a kind is its index here.
     public static final List<ChangeKind> KINDS = List.of(ChangeKind.GET, ChangeKind.CONTAINS, ChangeKind.PUT, ChangeKind.SET,
@@ -35,6 +42,7 @@ public final class MapProtocol {
     public static final byte SCAN = -2;
     public static final byte SIZE = -3;
     public static final byte JANITOR = -4;
+    public static final byte CLEAR = -5;
 
     public static final byte NOT_RUN = 0;
     public static final byte ABSENT = 1;

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.MapPlan;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import java.lang.foreign.ValueLayout;
@@ -87,6 +88,12 @@ public final class MapCalls<K, V> {
         ByteBuffer results = isComplete && link.isReady(false, 1) ? link.call(CallLink.newRequest(false, 1).put(MapProtocol.SIZE), false)
                 : null;
         return results == null ? -1 : results.getLong();
+    }
+
+    /// Has the node remove some entries from a position on; `null` if it has not. The link must [be ready][CallLink#isReady].
+    public @Nullable Cleared tryClear(int position) {
+        ByteBuffer results = link.callForMemory(CallLink.newRequest(true, 1 + Integer.BYTES).put(MapProtocol.CLEAR).putInt(position));
+        return results == null ? null : new Cleared(results.getInt(), results.getInt());
     }
 
     /// What has a node create a map; `null` if its first subtables are too many for that.

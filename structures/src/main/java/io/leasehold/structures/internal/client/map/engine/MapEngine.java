@@ -30,6 +30,7 @@ import io.leasehold.structures.internal.memory.Census;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.retry.RetryBudget;
@@ -188,6 +189,15 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
             results = update("changing the settings", ManagedCalls.configure(traits));
         } while (results.get() != 0);
         return ManagedProtocol.getTraits(results);
+    }
+
+    /// Has the node remove some entries from a position on; `null` if the handle has to do that itself.
+    public @Nullable Cleared tryClear(int position) {
+        if (!link.leavesClearingToNode()) {
+            return null;
+        }
+        return isManaged() ? this.<Cleared>insist("clear", () -> calls.tryClear(position))
+                : link.isReady(true, 1) ? calls.tryClear(position) : null;
     }
 
     /// Makes an update of [ManagedCalls], and returns its results.

@@ -151,6 +151,13 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     }
 
     @Override
+    public boolean clearAtNodes(BulkChange removals) {
+        LongAdder cleared = new LongAdder();
+        onEach(partitions, partition -> cleared.add(partition.map().clearAtNodes(removals) ? 1 : 0));
+        return cleared.sum() == partitions.size();
+    }
+
+    @Override
     public void clearNearCache() {
         partitions.forEach(PartitionRoute::clearNearCache);
     }

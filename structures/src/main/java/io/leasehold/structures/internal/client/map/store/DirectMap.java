@@ -29,12 +29,15 @@ import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.map.ViewLookup;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
+import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.Position;
+import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -139,6 +142,20 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         if (handle().engine().isCache()) {
             ByteBuffer _ = update("a removal", ManagedCalls.endLoads());
         }
+    }
+
+    /// Each call is an operation of its own, so the next goes on where a partition has moved to.
+    @Override
+    public boolean clearAtNodes(BulkChange removals) {
+        for (int position = 0; position < ScanPage.END;) {
+            Cleared cleared = calls.<Integer, @Nullable Cleared>call(position, MapEngine::tryClear);
+            if (cleared == null) {
+                return false;
+            }
+            removals.note(cleared.removed());
+            position = cleared.next();
+        }
+        return true;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
     /// Has the nodes end the loads and remove every entry, so that no key or value travels. The caller clears the near cache.
     ///
     /// @return false if the caller has to remove the entries that are left itself, as at the nodes of earlier releases
-    default boolean clearAtNodes() {
+    default boolean clearAtNodes(BulkChange removals) {
         return false;
     }
 

@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,6 +77,11 @@ public final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
     @Override
     public void endLoads() {
         store.run(MapStore::endLoads);
+    }
+
+    @Override
+    public boolean clearAtNodes(BulkChange removals) {
+        return store.apply(map -> map.clearAtNodes(removals));
     }
 
     @Override

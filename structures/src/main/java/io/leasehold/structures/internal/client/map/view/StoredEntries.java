@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -215,44 +216,48 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
 
     public void clear() {
         MapStore<K, V> map = store.get();
-        try {
-            if (!map.clearAtNodes()) {
+        clear(map, removals -> {
+            if (!map.clearAtNodes(removals)) {
                 map.endLoads();
-                deleteAll(map.scan());
+                deleteAll(map.scan(), removals);
             }
+        });
+    }
+
+    /// As [#clear()], for one partition of a cache.
+    public void clearPartition(int partition) {
+        UnreplicatedMap<K, V> cache = (UnreplicatedMap<K, V>) store.get();
+        clear(cache, removals -> {
+            if (!cache.onPartition(partition, map -> map.clearAtNodes(removals))) {
+                cache.onPartition(partition, map -> {
+                    map.endLoads();
+                    return map;
+                });
+                deleteAll(cache.scanOf(partition), removals);
+            }
+        });
+    }
+
+    private static void clear(MapStore<?, ?> map, Consumer<BulkChange> removal) {
+        try {
+            BulkChange.run(removal);
         } finally {
             map.clearNearCache();
         }
     }
 
-    /// As [#clear], for one partition of a cache.
-    public void clearPartition(int partition) {
-        UnreplicatedMap<K, V> cache = (UnreplicatedMap<K, V>) store.get();
-        try {
-            cache.onPartition(partition, map -> {
-                map.endLoads();
-                return map;
-            });
-            deleteAll(cache.scanOf(partition));
-        } finally {
-            cache.clearNearCache();
-        }
-    }
-
-    private long deleteAll(Supplier<List<ScannedEntry<K, V>>> scan) {
+    private void deleteAll(Supplier<List<ScannedEntry<K, V>>> scan, BulkChange removals) {
         boolean isLoad = store.get().loadsAll();
-        return BulkChange.run(bulk -> {
-            for (List<ScannedEntry<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
-                for (List<ScannedEntry<K, V>> some : Lists.partition(group, isLoad ? group.size() : MapDriver.BATCH_KEYS)) {
-                    MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", isLoad, some.size());
-                    some.forEach(found -> deletions.add(found.key().value(), Change.delete(codec).at(found.key())));
-                    try {
-                        store.get().run(deletions);
-                    } finally {
-                        bulk.note(deletions.changes.stream().anyMatch(Change::hasChanged));
-                    }
+        for (List<ScannedEntry<K, V>> group = scan.get(); !group.isEmpty(); group = scan.get()) {
+            for (List<ScannedEntry<K, V>> some : Lists.partition(group, isLoad ? group.size() : MapDriver.BATCH_KEYS)) {
+                MapStore.Changes<K, V> deletions = new MapStore.Changes<>("clear", isLoad, some.size());
+                some.forEach(found -> deletions.add(found.key().value(), Change.delete(codec).at(found.key())));
+                try {
+                    store.get().run(deletions);
+                } finally {
+                    removals.note(deletions.changes.stream().anyMatch(Change::hasChanged));
                 }
             }
-        });
+        }
     }
 }
