@@ -72,10 +72,10 @@ final class ArchitectureTest {
                     "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map",
                     "node.cache", "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle",
                     "client.cluster", "client.type", "client.map.state", "client.map.change", "client.map.called", "client.map.resize",
-                    "client.map.onesided", "client.map.mapped", "client.map.events", "client.map.engine", "client.map.store",
-                    "client.map.partitioned",
-                    "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.map.async", "client.queue.path",
-                    "client.queue.called", "client.queue.onesided", "client.queue", "client.queue.async", "client.bytes", "client.counter",
+                    "client.map.onesided", "client.map.mapped", "client.map.events", "client.queue.path", "client.queue.called",
+                    "client.queue.onesided", "client.earlier", "client.map.engine", "client.map.store", "client.map.partitioned",
+                    "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.map.async",
+                    "client.queue", "client.queue.async", "client.bytes", "client.counter",
                     "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =

@@ -14,17 +14,17 @@ public interface ResidentCaller extends Caller {
     /// The provider by which the resident engine takes the requests that it may park.
     String PARKING = "leasehold.parking";
 
-    /// Whether the node has a resident engine.
-    boolean hasEngine();
+    /// Whether the node offers `Feature.RESIDENT`: its engine can be the only writer of a structure, and declines what lies elsewhere.
+    boolean managesStructures();
 
-    /// Whether the node is of a later release than 0.3.0.
-    boolean isCurrent();
+    /// Whether the node can change the settings of a structure, as it can since 0.4.0.
+    boolean changesSettings();
 
     /// Whether calls of the engine travel on a stream, over TCP or shared memory.
     boolean hasStream();
 
     /// Whether the node offers `Feature.COMPLETE_CALLS`.
-    boolean isComplete();
+    boolean runsAllOperations();
 
     /// Whether the node offers `Feature.EXPIRY`.
     boolean removesExpired();

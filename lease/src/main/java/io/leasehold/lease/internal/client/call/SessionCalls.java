@@ -114,7 +114,7 @@ public final class SessionCalls {
         private final long allocation;
         private final @Nullable Entrance entrance;
         private final SessionViews views;
-        private final boolean hasStream = connector.hasStreams() && hasEngine();
+        private final boolean hasStream = connector.hasStreams() && managesStructures();
 
         Target(long allocation, @Nullable Entrance entrance, SessionViews views) {
             this.views = views;
@@ -158,12 +158,12 @@ public final class SessionCalls {
         }
 
         @Override
-        public boolean hasEngine() {
+        public boolean managesStructures() {
             return connector.isOffered(Feature.RESIDENT);
         }
 
         @Override
-        public boolean isCurrent() {
+        public boolean changesSettings() {
             return connector.isOffered(Feature.HEAP_USE);
         }
 
@@ -173,7 +173,7 @@ public final class SessionCalls {
         }
 
         @Override
-        public boolean isComplete() {
+        public boolean runsAllOperations() {
             return connector.isOffered(Feature.COMPLETE_CALLS);
         }
 

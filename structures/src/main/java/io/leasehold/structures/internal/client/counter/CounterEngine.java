@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.counter;
 
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.internal.client.earlier.EarlierNodes;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
@@ -19,13 +20,14 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.function.ToIntFunction;
 
-/// Runs the operations of a counter on one memory: by calls where a complete node takes them, and otherwise by atomics. Thread-safe.
+/// Runs the operations of a counter on one memory: by calls where the node takes them, and otherwise by atomics. Thread-safe.
 public record CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout) implements Engine<CounterEngine> {
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
     /// @throws IllegalArgumentException if `memory` holds something else
     public static CounterEngine open(Memory memory, String name, AccessPath path, TimeLimit timeout) {
-        CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.COUNTER), timeout);
+        CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.COUNTER), timeout,
+                EarlierNodes::counterDialectOf);
         CounterEngine counter = new CounterEngine(memory, link, "an operation on counter '" + name + "'", timeout);
         // Another kind of structure that is being created has the first word 0 too.
         if (memory.rootBytes() != CounterRoot.BYTES || counter.openFormat() != CounterRoot.FORMAT) {
@@ -86,7 +88,7 @@ public record CounterEngine(Memory memory, CallLink link, String description, Ti
     /// Returns the value before the operation, or nothing if the node has not run it.
     private OptionalLong call(byte type, long expected, long operand) {
         boolean isUpdate = type != CounterProtocol.GET;
-        ByteBuffer results = !link.isComplete() || !link.isReady(isUpdate, 1) ? null : link.call(
+        ByteBuffer results = !link.isReady(isUpdate, 1) ? null : link.call(
                 CallLink.newRequest(isUpdate, CounterProtocol.OPERATION_BYTES).put(type).putLong(expected).putLong(operand), isUpdate);
         return results == null ? OptionalLong.empty() : OptionalLong.of(results.getLong());
     }

@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Calls a complete node again that has not run a request, after it has waited for the obstacle or removed it. It takes no lease, and
+/// Calls a node again that has not run a request, after it has waited for the obstacle or removed it. It takes no lease, and
 /// reports a lasting obstacle by the failure that the one-sided engine has for it. Not thread-safe.
 final class BlockedCallRetry {
     private static final long PAUSE_MIN_NANOS = 20_000;

@@ -9,7 +9,6 @@ import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryDeadline;
@@ -23,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Carries the calls of one attachment to the structure's `Service` at the node. Thread-safe.
 ///
-/// An attachment chooses its path once: by default it calls wherever its session has a stream. At a complete node a call then succeeds or
-/// throws, unless the engine is [unable][Declined.Reason#UNABLE] to run it. At an earlier node, whatever fails without effect is left to
-/// the one-sided engine, except on the [required][#required] link of a structure that only the node writes.
+/// An attachment chooses its path and its [CallDialect] once: by default it calls wherever its session has a stream. A call then succeeds
+/// or throws, unless the engine is [unable][Declined.Reason#UNABLE] to run it. Such a call is left to the one-sided engine, except on the
+/// [required][#required] link of a structure that only the node writes.
 public final class CallLink {
     /// A request of many operations takes no further one after so many bytes.
     public static final int FULL_BYTES = ResidentCaller.REQUEST_BYTES_MAX - 4 * StructureCalls.ENTRY_BYTES_MAX;
@@ -34,6 +33,7 @@ public final class CallLink {
     private final byte[] description;
     private final TimeLimit timeout;
     private final boolean isRequired;
+    private final CallDialect.Choice dialects;
     /// `null` if the attachment makes no calls.
     private final @Nullable CallRoute route;
     private final boolean isChosen;
@@ -42,11 +42,13 @@ public final class CallLink {
     ///
     /// @param timeout of the handle
     /// @throws IllegalArgumentException if `path` forces calls that this memory cannot make
-    public CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout) {
-        this(memory, path, description, timeout, false);
+    public CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout, CallDialect.Choice dialects) {
+        this(memory, path, description, timeout, dialects, false);
     }
 
-    private CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout, boolean isRequired) {
+    private CallLink(Memory memory, AccessPath path, byte[] description, TimeLimit timeout, CallDialect.Choice dialects,
+            boolean isRequired) {
+        this.dialects = dialects;
         this.isRequired = isRequired;
         this.path = path;
         this.description = description;
@@ -56,8 +58,8 @@ public final class CallLink {
             throw new IllegalArgumentException("AccessPath.CALLS needs Protection.STRUCTURE and a node that is newer than 0.1.0. In a "
                     + "cluster it needs nodes that are newer than 0.2.0, and a map must be partitioned");
         }
-        route = caller != null && (isRequired || isForced() || caller.hasStream())
-                ? new CallRoute((LeasedMemory) memory, caller, description, timeout) : null;
+        CallDialect dialect = caller != null && (isRequired || isForced() || caller.hasStream()) ? dialects.of(caller) : null;
+        route = caller == null || dialect == null ? null : new CallRoute((LeasedMemory) memory, caller, dialect, description, timeout);
         isChosen = route != null && isChosen(path, route.caller);
     }
 
@@ -72,46 +74,37 @@ public final class CallLink {
             return memory;
         }
         ResidentCaller caller = spread.home().caller();
-        return caller != null && caller.hasEngine() ? spread.home() : spread;
+        return caller != null && caller.managesStructures() ? spread.home() : spread;
     }
 
     /// Creates a link that calls on every fabric. `readPath` decides only what [#isReady] says.
     ///
     /// @throws IllegalArgumentException as [#requireEngine] does
-    public static CallLink required(Memory memory, AccessPath readPath, byte[] description, TimeLimit timeout) {
+    public static CallLink required(Memory memory, AccessPath readPath, byte[] description, TimeLimit timeout,
+            CallDialect.Choice dialects) {
         requireEngine(memory);
-        return new CallLink(memory, readPath, description, timeout, true);
+        return new CallLink(memory, readPath, description, timeout, dialects, true);
     }
 
     /// Throws [IllegalArgumentException] unless the node can run all operations on `memory`.
     public static void requireEngine(Memory memory) {
         ResidentCaller caller = callerOf(memory);
-        Preconditions.checkArgument(caller != null && caller.hasEngine(), "only the node writes this structure, so it needs"
+        Preconditions.checkArgument(caller != null && caller.managesStructures(), "only the node writes this structure, so it needs"
                 + " Protection.STRUCTURE and nodes that are newer than 0.2.0. In a cluster a map must be partitioned");
     }
 
     /// The link of the next attachment.
     public CallLink on(Memory memory) {
-        return new CallLink(memory, path, description, timeout, isRequired);
+        return new CallLink(memory, path, description, timeout, dialects, isRequired);
     }
 
     public boolean isForced() {
         return path == AccessPath.CALLS;
     }
 
-    /// Whether the attachment ever calls, and its node knows the operations that 0.2.0 lacks.
-    public boolean hasEngine() {
-        return route != null && route.hasEngine;
-    }
-
-    /// Whether the attachment ever calls, and its node knows the operations that 0.3.0 lacks.
-    public boolean isCurrent() {
-        return route != null && route.caller.isCurrent();
-    }
-
-    /// Whether the attachment ever calls, and its node knows the operations that 0.4.0 lacks.
-    public boolean isComplete() {
-        return route != null && route.isComplete;
+    /// What the node offers; `null` if the attachment makes no calls.
+    public @Nullable ResidentCaller node() {
+        return route == null ? null : route.caller;
     }
 
     /// Whether calls are the attachment's path, and its node removes expired entries by itself.
@@ -151,7 +144,7 @@ public final class CallLink {
 
     /// Counts operations, and returns whether they should be called.
     public boolean isReady(boolean writes, int operations) {
-        return route != null && isChosen && (isForced() || !route.skips(operations)) && ((route.isComplete && !writes) || route.open());
+        return route != null && isChosen && (isForced() || !route.skips(operations)) && route.dialect.isReady(route, writes);
     }
 
     /// A request that has room for its header before the position, and for `bytes` of operations behind it.
@@ -186,14 +179,14 @@ public final class CallLink {
         return Objects.requireNonNull(route).call(request, StructureCalls.UPDATE, true);
     }
 
-    /// Sends a call to a [complete][#isComplete] node, without waiting for its results.
+    /// Sends a call in the [CurrentDialect], without waiting for its results.
     ///
     /// @param waitsForMemory whether its outcome is that of [#callForMemory], or that of [#call]
     public SentCall sendAhead(ByteBuffer request, boolean isUpdate, boolean waitsForMemory) {
         return Objects.requireNonNull(route).sendAhead(request, isUpdate ? StructureCalls.UPDATE : StructureCalls.QUERY, waitsForMemory);
     }
 
-    /// Whether a [complete][#isComplete] node would get an update at once, without any request before it.
+    /// Whether the node would get an update at once, without any request before it.
     public boolean isWarm() {
         return route != null && route.isWarm();
     }
@@ -213,7 +206,7 @@ public final class CallLink {
         return Objects.requireNonNull(route).begin(request, StructureCalls.WAIT);
     }
 
-    /// As [#newRequest] for an update that a [complete][#isComplete] node may hold back for so long, until it would have an effect.
+    /// As [#newRequest] for an update that the node may hold back for so long, until it would have an effect.
     public static ByteBuffer newWait(long holdNanos, int bytes) {
         return newRequest(true, Integer.BYTES + bytes).putInt((int) TimeUnit.NANOSECONDS.toMicros(holdNanos));
     }
@@ -255,17 +248,10 @@ public final class CallLink {
     }
 
     private void afterDecline(int declines, RetryDeadline deadline) {
-        Memory memory = Objects.requireNonNull(route).memory;
+        LeasedMemory memory = Objects.requireNonNull(route).memory;
         // A pause of this process or of the node must not use up the last attempt.
         boolean isOver = deadline.isOver();
-        if (!isComplete()) {
-            // A one-sided read reports an outage, a destroy or a refusal as all structures do.
-            try (Access access = memory.access()) {
-                long _ = access.readWordNow(memory.root());
-            } catch (StaleAccess _) {
-                // The next read has a new lease.
-            }
-        }
+        route.dialect.explainDecline(memory);
         if (isOver) {
             throw deadline.conflict("the node has not run it", new Declined("all " + (declines + 1) + " attempts were declined or lost"));
         }

@@ -29,26 +29,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the requests of one [CallLink], through the handle that it has at the node, so that each update takes effect once. Thread-safe.
-final class CallRoute {
+public final class CallRoute {
     /// A 0.2.0 node tries an operation for a second, and may wait for memory besides.
     static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
     static final long PAUSE_MIN_NANOS = 100_000;
     static final long PAUSE_MAX_NANOS = 50_000_000;
     private static final System.Logger LOG = System.getLogger(CallRoute.class.getName());
     private static final int SKIPPED_OPERATIONS = 16;
-    /// The client probes the node before an update if the response to a heartbeat is overdue by half a second. A registered writer sends a
-    /// heartbeat every 250 ms, and a session that only calls a complete node sends one every second.
-    private static final long WRITER_SILENCE_NANOS_MAX = 750_000_000;
-    private static final long QUIET_SILENCE_NANOS_MAX = 1_500_000_000;
+    /// The response to a probe vouches for a silent node for so long.
+    private static final long PROBE_NANOS = 750_000_000;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     final LeasedMemory memory;
     final ResidentCaller caller;
     final TimeLimit timeout;
-    final boolean hasEngine;
-    final boolean isComplete;
+    final CallDialect dialect;
     private final byte[] description;
-    private final long silenceNanosMax;
     /// How many operations are still to run one-sidedly.
     private final AtomicInteger skipped = new AtomicInteger();
     /// The node's number for the handle; 0 for none.
@@ -59,18 +55,16 @@ final class CallRoute {
     private volatile long probedNanos;
     private volatile boolean wasWritable;
 
-    CallRoute(LeasedMemory memory, ResidentCaller caller, byte[] description, TimeLimit timeout) {
+    CallRoute(LeasedMemory memory, ResidentCaller caller, CallDialect dialect, byte[] description, TimeLimit timeout) {
         this.memory = memory;
         this.caller = caller;
         this.description = description;
         this.timeout = timeout;
-        hasEngine = caller.hasEngine();
-        isComplete = caller.isComplete();
-        silenceNanosMax = isComplete ? QUIET_SILENCE_NANOS_MAX : WRITER_SILENCE_NANOS_MAX;
-        probedNanos = memory.clock().getAsLong() - silenceNanosMax;
+        this.dialect = dialect;
+        probedNanos = memory.clock().getAsLong() - PROBE_NANOS;
     }
 
-    static boolean isDone(ByteBuffer response) {
+    public static boolean isDone(ByteBuffer response) {
         return statusOf(response) == StructureCalls.DONE;
     }
 
@@ -79,7 +73,7 @@ final class CallRoute {
     }
 
     /// See [CallLink#backOff].
-    void backOff() {
+    public void backOff() {
         skipped.set(SKIPPED_OPERATIONS);
     }
 
@@ -93,7 +87,7 @@ final class CallRoute {
     }
 
     /// Has the node open a handle unless there is one, and returns whether there is. Threads that come together share one attempt.
-    boolean open() {
+    public boolean open() {
         if (isOpen()) {
             return true;
         }
@@ -117,10 +111,7 @@ final class CallRoute {
     }
 
     private boolean tryOpen() {
-        if (!isComplete) {
-            // Such a node keeps a handle until it is closed.
-            memory.noteHolding();
-        }
+        dialect.prepareOpen(memory);
         ByteBuffer results = call(ByteBuffer.allocate(2 + description.length).position(2).put(description), StructureCalls.OPEN, false);
         if (results == null) {
             backOff();
@@ -145,18 +136,10 @@ final class CallRoute {
 
     /// See [CallLink#prepareUpdate].
     void confirmWritable() {
-        prepareUpdate();
-        if (isComplete && !wasWritable) {
+        dialect.prepareUpdate(memory);
+        if (!wasWritable) {
             memory.confirmRights(true);
             wasWritable = true;
-        }
-    }
-
-    private void prepareUpdate() {
-        if (isComplete) {
-            memory.requireWritable();
-        } else {
-            memory.prepareUpdate();
         }
     }
 
@@ -167,22 +150,19 @@ final class CallRoute {
     /// See [CallLink#call]. The request has room for the header of its `type`.
     @Nullable ByteBuffer call(ByteBuffer request, byte type, boolean waitsForMemory) {
         if (writes(type)) {
-            prepareUpdate();
+            dialect.prepareUpdate(memory);
         }
-        if (!isComplete) {
-            return callEarlierNode(request, type);
-        }
-        return resultsOf(attempt(request, type), request, type, waitsForMemory);
+        return dialect.call(this, request, type, waitsForMemory);
     }
 
-    private @Nullable ByteBuffer resultsOf(ByteBuffer response, ByteBuffer request, byte type, boolean waitsForMemory) {
+    @Nullable ByteBuffer resultsOf(ByteBuffer response, ByteBuffer request, byte type, boolean waitsForMemory) {
         return isDone(response) ? response.position(1)
                 : new BlockedCallRetry(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
     }
 
     /// See [CallLink#isWarm].
     boolean isWarm() {
-        return isComplete && isOpen() && skipped.get() <= 0 && !memory.isReadOnly() && !isSilent();
+        return dialect.hasBriefCalls() && isOpen() && skipped.get() <= 0 && !memory.isReadOnly() && !isSilent();
     }
 
     boolean wasWritable() {
@@ -219,7 +199,7 @@ final class CallRoute {
     /// See [CallLink#sendAhead].
     SentCall sendAhead(ByteBuffer request, byte type, boolean waitsForMemory) {
         if (writes(type)) {
-            prepareUpdate();
+            dialect.prepareUpdate(memory);
             requireRecentResponse();
             Stake.raise();
         }
@@ -253,22 +233,8 @@ final class CallRoute {
         }
     }
 
-    private @Nullable ByteBuffer callEarlierNode(ByteBuffer request, byte type) {
-        try {
-            ByteBuffer response = attempt(request, type);
-            if (isDone(response)) {
-                return response.position(1);
-            }
-        } catch (OutcomeUnknownException e) {
-            throw e;
-        } catch (LeaseException e) {
-            LOG.log(Level.DEBUG, "a call has failed, so operations stay one-sided for now", e);
-        }
-        backOff();
-        return null;
-    }
-
-    private ByteBuffer attempt(ByteBuffer request, byte type) {
+    /// Returns the node's whole response to a request.
+    public ByteBuffer attempt(ByteBuffer request, byte type) {
         long number = putHeader(request, type);
         return checked(writes(type) ? update(request) : send(request), number);
     }
@@ -326,7 +292,7 @@ final class CallRoute {
     }
 
     private boolean isSilent() {
-        return caller.silenceNanos() > silenceNanosMax && memory.clock().getAsLong() - probedNanos >= WRITER_SILENCE_NANOS_MAX;
+        return caller.silenceNanos() > dialect.silenceNanosMax() && memory.clock().getAsLong() - probedNanos >= PROBE_NANOS;
     }
 
     private ByteBuffer send(ByteBuffer request) {

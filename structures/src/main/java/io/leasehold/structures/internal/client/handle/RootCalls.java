@@ -32,8 +32,8 @@ public final class RootCalls {
 
     public static RootCalls of(Memory memory, AccessPath path) {
         ResidentCaller caller = path == AccessPath.ONE_SIDED ? null : CallLink.callerOf(memory);
-        return caller != null && caller.isComplete() && CallLink.isChosen(path, caller) ? new RootCalls((LeasedMemory) memory, caller)
-                : NONE;
+        return caller != null && caller.runsAllOperations() && CallLink.isChosen(path, caller)
+                ? new RootCalls((LeasedMemory) memory, caller) : NONE;
     }
 
     /// The first [StructureCalls#ROOT_BYTES_MAX] of a finished root.

@@ -6,6 +6,8 @@ import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
+import io.leasehold.structures.internal.client.earlier.EarlierNodes;
+import io.leasehold.structures.internal.client.earlier.ShortCalls;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.RootCalls;
@@ -54,7 +56,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         oneSided = new AtomicReference<>(continued);
         if (!link.isChosen()) {
             path = oneSided();
-        } else if (!link.isComplete()) {
+        } else if (EarlierNodes.isBefore050(link.node())) {
             path = new ShortCalls<>(link, state, codec, oneSided());
         } else {
             path = new CalledQueue<>(memory, link, state, codec, this::oneSided);
@@ -77,7 +79,8 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
         QueueShape shape = root != null ? QueueShape.decode(name, root) : QueueRoot.open(memory, name, asked, timeout);
         shape.requireCodec(name, codec.name());
         shape = configured(memory, name, shape, wanted, timeout);
-        CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout);
+        CallLink link = new CallLink(CallLink.homeOf(memory), path, StructureCalls.describe(StructureCalls.QUEUE, codec), timeout,
+                EarlierNodes::dialectOf);
         return new QueueEngine<>(memory, new QueueState(shape, memory, timeout), codec, link, timeout, null);
     }
 
@@ -89,7 +92,7 @@ public final class QueueEngine<E> implements Engine<QueueEngine<E>> {
             memory.requireWritable();
             // The engine of an earlier release would go on with the capacity that it has read.
             ResidentCaller caller = CallLink.homeOf(memory) instanceof LeasedMemory home ? home.caller() : null;
-            Preconditions.checkArgument(caller == null || caller.isCurrent(), "queue '%s' was created with capacity %s and visibility %s,"
+            Preconditions.checkArgument(!EarlierNodes.isBefore040(caller), "queue '%s' was created with capacity %s and visibility %s,"
                     + " which cannot change while its node is of 0.3.0 or earlier", name, found.capacity(),
                     Duration.ofNanos(found.visibilityNanos()));
             return QueueRoot.change(memory, name, wanted, timeout);

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.internal.client.async.Waiters;
+import io.leasehold.structures.internal.client.earlier.EarlierNodes;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
@@ -42,7 +43,8 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
     }
 
     static WorkEngine of(Memory memory, String what, TimeLimit timeout) {
-        CallLink link = CallLink.required(home(memory), AccessPath.CALLS, StructureCalls.describe(StructureCalls.WORK_QUEUE), timeout);
+        CallLink link = CallLink.required(home(memory), AccessPath.CALLS, StructureCalls.describe(StructureCalls.WORK_QUEUE), timeout,
+                EarlierNodes::dialectOf);
         return new WorkEngine((HeapMemory) memory, link, what, timeout, new ConcurrentHashMap<>());
     }
 
@@ -66,7 +68,8 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
         }
         try {
             memory.requireWritable();
-            Preconditions.checkArgument(link.isCurrent(), "'%s' has %s, which cannot change while its node is of 0.3.0", name, found);
+            Preconditions.checkArgument(!EarlierNodes.isBefore040(link.node()),
+                    "'%s' has %s, which cannot change while its node is of 0.3.0", name, found);
             ByteBuffer _ = link.insist(what, CallLink.newRequest(true, 1 + 2 * Long.BYTES + Integer.BYTES)
                     .put(StructureCalls.CONFIGURE_WORK)
                     .putLong(stated.capacity()).putLong(stated.visibilityMicros()).putInt(stated.maxDeliveries()), true);
@@ -77,7 +80,7 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
     }
 
     WorkResult run(WorkOperation operation) {
-        if (operation.needsUpgrade() && !link.isCurrent()) {
+        if (operation.needsUpgrade() && EarlierNodes.isBefore040(link.node())) {
             throw WorkStore.needsUpgrade(what);
         }
         return resultOf(operation, link.insist(what, requestOf(operation), !operation.isQuery()));

@@ -4,11 +4,11 @@ import io.leasehold.structures.internal.client.map.state.ExpiryClock;
 import java.nio.ByteBuffer;
 
 /// Carries the `time` of `MapProtocol` between a handle's clock and its calls.
-final class CallTime {
+public final class CallTime {
     private CallTime() {
     }
 
-    static ByteBuffer write(ExpiryClock expiry, ByteBuffer request) {
+    public static ByteBuffer write(ExpiryClock expiry, ByteBuffer request) {
         boolean isInUse = expiry.isInUse();
         return request.put((byte) (isInUse ? 1 : 0)).putLong(isInUse ? expiry.now() : 0);
     }

@@ -2,7 +2,6 @@ package io.leasehold.structures.internal.client.map.called;
 
 import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.change.MapPath;
@@ -16,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The path of a handle that calls. It holds no lease.
 ///
-/// It leaves to another path only what the node's engine cannot do: whatever an earlier release lacks, a value that is over 16 MiB or too
-/// long for the node's Java heap, and a split on a card.
+/// It leaves to another path only what the node's engine cannot do: a value that is over 16 MiB or too long for the node's Java heap, and
+/// a split on a card.
 public final class CalledMap<K, V> implements MapPath<K, V> {
     /// `MapBatch.execute` promises to carry so many changes out as far as they can be.
     private static final int TOGETHER = 64;
@@ -25,15 +24,14 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
     private final MapCalls<K, V> calls;
     private final Codec<V> values;
     private final Supplier<? extends MapPath<K, V>> rest;
-    /// `null` at a node of an earlier release, which would decline the steps on long values.
-    private final @Nullable ClientSideUpdates<K, V> decisions;
+    private final ClientSideUpdates<K, V> decisions;
 
     /// @param rest makes that other path when it is first needed
-    public CalledMap(MapContext<K, V> context, CallLink link, MapCalls<K, V> calls, Supplier<? extends MapPath<K, V>> rest) {
+    CalledMap(MapContext<K, V> context, MapCalls<K, V> calls, Supplier<? extends MapPath<K, V>> rest) {
         this.calls = calls;
         values = context.codecs().values();
         this.rest = rest;
-        decisions = link.isComplete() ? new ClientSideUpdates<>(context, this::runSteps) : null;
+        decisions = new ClientSideUpdates<>(context, this::runSteps);
     }
 
     @Override
@@ -57,9 +55,7 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
         if (tryCall(keys, changes, first, end)) {
             return;
         }
-        if (decisions != null) {
-            decisions.decideComparisons(operation, keys, changes, first, end);
-        }
+        decisions.decideComparisons(operation, keys, changes, first, end);
         if (Change.firstUndone(changes, first, end) < end) {
             rest.get().runBatch(operation, keys, changes, first, end);
         }
@@ -95,11 +91,7 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
 
     @Override
     public void runAll(String operation, List<K> keys, List<Remapping<V>> remappings) {
-        if (decisions == null) {
-            rest.get().runAll(operation, keys, remappings);
-        } else {
-            decisions.decide(operation, keys, remappings, IntStream.range(0, keys.size()).filter(i -> !remappings.get(i).isDone()));
-        }
+        decisions.decide(operation, keys, remappings, IntStream.range(0, keys.size()).filter(i -> !remappings.get(i).isDone()));
     }
 
     @Override

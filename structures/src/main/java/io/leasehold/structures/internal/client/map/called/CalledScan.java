@@ -45,7 +45,7 @@ public final class CalledScan<K, V> {
         while (entries.isEmpty() && page.position() != ScanPage.END) {
             Ahead early = ahead != null && ahead.link.equals(link) ? ahead : null;
             ahead = null;
-            if (!link.isComplete() || !link.isReady(false, 1)) {
+            if (!link.isReady(false, 1)) {
                 return null;
             }
             long ageNanos = early == null ? 0 : context.memory().clock().getAsLong() - early.sentNanos;

@@ -7,12 +7,11 @@ import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.SentCall;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.state.MapContext;
-import io.leasehold.structures.internal.format.map.KeyValueBlock;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.memory.BulkChange;
-import io.leasehold.structures.internal.memory.FormatUpgrade;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Action;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import java.lang.foreign.MemorySegment;
@@ -22,18 +21,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs as many changes of a batch as fit one request. Each of its three passes takes a step for each operation. Not thread-safe.
 final class MapCall<K, V> {
-    /// The most operations in a call, and in one to a node of 0.2.0. The node begins with so many while the client encodes the next.
-    private static final int OPERATIONS_MAX = 256;
-    private static final int FIRST_OPERATIONS_MAX = 64;
-    /// A node of 0.3.0 or 0.4.0 has one byte for their number.
-    private static final int RELEASED_OPERATIONS_MAX = 255;
     private static final byte[] NOTHING = {};
     private static final ByteBuffer NO_MESSAGE = ByteBuffer.allocate(0);
 
     private final MapContext<K, V> context;
     private final Codec<K> keyCodec;
     private final CallLink link;
-    private final boolean isComplete;
+    private final MapDialect<K, V> dialect;
     private final List<K> keys;
     private final List<Change<V>> changes;
     private final int to;
@@ -52,17 +46,16 @@ final class MapCall<K, V> {
     private @Nullable SentCall sent;
 
     /// Encodes the keys and values of the first changes from `from` to before `to` that are not done.
-    MapCall(MapContext<K, V> context, CallLink link, List<K> keys, List<Change<V>> changes, int from, int to) {
+    MapCall(MapContext<K, V> context, CallLink link, MapDialect<K, V> dialect, List<K> keys, List<Change<V>> changes, int from, int to) {
         this.context = context;
         keyCodec = context.codecs().keys();
         this.link = link;
-        isComplete = link.isComplete();
+        this.dialect = dialect;
         this.keys = keys;
         this.changes = changes;
         this.to = to;
         next = from;
-        plan = new int[Math.min(to - from,
-                isComplete ? OPERATIONS_MAX : link.hasEngine() ? RELEASED_OPERATIONS_MAX : FIRST_OPERATIONS_MAX)];
+        plan = new int[Math.min(to - from, dialect.operationsMax())];
         NoInline.repeat(MapCall::planNext, this);
         end = next;
     }
@@ -84,10 +77,10 @@ final class MapCall<K, V> {
 
     /// Makes the call, and returns where the batch goes on: at its end if the node has declined.
     int make() {
-        return planned > 0 && take(isUpdate && isComplete ? link.callForMemory(encode()) : link.call(encode(), isUpdate)) ? next : to;
+        return planned > 0 && take(isUpdate ? link.callForMemory(encode()) : link.call(encode(), false)) ? next : to;
     }
 
-    /// Sends it to a complete node. [#finish] must follow.
+    /// Sends it. [#finish] must follow.
     MapCall<K, V> send() {
         sent = planned == 0 ? null : link.sendAhead(encode(), isUpdate, true);
         return this;
@@ -135,12 +128,12 @@ final class MapCall<K, V> {
     /// Returns what an operation takes of a request; 0 if it is not to be called.
     private int lengthOf(K key, Change<V> change) {
         MemorySegment expected = change.expectedBytes();
-        if (change.isDone() || (change.kind().compares() && (expected == null || !link.hasEngine()))) {
+        if (change.isDone() || (change.kind().compares() && expected == null)) {
             return 0;
         }
         int keyBytes = change.keyBytes(keyCodec, key).length;
         int valueBytes = valueOf(change).length;
-        if (!mayCall(keyBytes, valueBytes, expected == null ? 0 : expected.byteSize())) {
+        if (!mayCall(change.kind(), keyBytes, valueBytes, expected == null ? 0 : expected.byteSize())) {
             return 0;
         }
         return MapProtocol.OPERATION_BYTES + keyBytes + valueBytes + (expected == null ? 0 : Integer.BYTES + (int) expected.byteSize());
@@ -150,30 +143,16 @@ final class MapCall<K, V> {
         return change.kind().hasValue() ? change.valueBytes() : NOTHING;
     }
 
-    private boolean mayCall(int keyBytes, int valueBytes, long expectedBytes) {
+    private boolean mayCall(ChangeKind kind, int keyBytes, int valueBytes, long expectedBytes) {
         if (context.root().traits().isManaged()) {
             ManagedProtocol.requireLengths(keyBytes, valueBytes);
             return expectedBytes <= MapTraits.ENTRY_BYTES_MAX;
         }
-        if (!isComplete) {
-            return Math.max((long) keyBytes + valueBytes, Integer.BYTES + expectedBytes) <= StructureCalls.ENTRY_BYTES_MAX;
-        }
-        if (keyBytes > KeyValueBlock.KEY_BYTES_MAX || Math.max(valueBytes, expectedBytes) > StructureCalls.VALUE_BYTES_MAX) {
-            return false;
-        }
-        if (valueBytes > FormatUpgrade.RELEASED_VALUE_BYTES_MAX) {
-            context.upgrade().requireFor(context.memory(), valueBytes, link.root()::tryUpgradeMap);
-        }
-        return true;
+        return dialect.carries(kind, keyBytes, valueBytes, expectedBytes);
     }
 
     private ByteBuffer encode() {
-        message = link.newLongRequest(isUpdate, MapProtocol.TIME_BYTES + (isComplete ? 1 + Short.BYTES : 1) + bytes);
-        if (isComplete) {
-            CallTime.write(context.expiry(), message.put(MapProtocol.BATCH)).putShort((short) planned);
-        } else {
-            CallTime.write(context.expiry(), message).put((byte) planned);
-        }
+        message = dialect.newRequest(isUpdate, planned, bytes);
         NoInline.repeat(MapCall::encodeNext, this);
         return message;
     }
@@ -192,7 +171,7 @@ final class MapCall<K, V> {
 
     private boolean takeNext() {
         byte outcome = message.get();
-        int length = StructureCalls.skipBytes(isComplete ? message : message.position(message.position() + MapProtocol.LOCATION_BYTES));
+        int length = StructureCalls.skipBytes(message.position(message.position() + dialect.locationBytes()));
         try {
             if (outcome == MapProtocol.NOT_RUN) {
                 next = Math.min(next, plan[at]);

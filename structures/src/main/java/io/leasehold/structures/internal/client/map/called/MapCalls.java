@@ -13,12 +13,14 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Expired;
+import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Has the node run the operations of a map, by `MapProtocol`. `MapService` is the other end. Thread-safe.
@@ -28,12 +30,12 @@ public final class MapCalls<K, V> {
 
     private final MapContext<K, V> context;
     private final CallLink link;
-    private final boolean isComplete;
+    private final MapDialect<K, V> dialect;
 
-    public MapCalls(MapContext<K, V> context, CallLink link) {
+    public MapCalls(MapContext<K, V> context, CallLink link, MapDialect<K, V> dialect) {
         this.context = context;
         this.link = link;
-        isComplete = link.isComplete();
+        this.dialect = dialect;
     }
 
     /// Runs some, all or none of the changes from `from` to before `to`, if the link [is ready][CallLink#isReady], and returns whether all
@@ -48,8 +50,8 @@ public final class MapCalls<K, V> {
     /// Runs some, all or none of the changes from `from` to before `to`. Those with a result are done afterwards.
     public void run(List<K> keys, List<Change<V>> changes, int from, int to) {
         for (int next = from; next < to;) {
-            MapCall<K, V> first = new MapCall<>(context, link, keys, changes, next, to);
-            next = first.end() == to || !isComplete ? first.make() : runAhead(first, keys, changes, to);
+            MapCall<K, V> first = new MapCall<>(context, link, dialect, keys, changes, next, to);
+            next = first.end() == to || !dialect.overlapsCalls() ? first.make() : runAhead(first, keys, changes, to);
         }
     }
 
@@ -65,7 +67,7 @@ public final class MapCalls<K, V> {
         while (!sent.isEmpty()) {
             try {
                 if (!hasStopped && left == to && last.end() < to && sent.size() < CALLS_AHEAD_MAX && !last.isLong()) {
-                    last = new MapCall<>(context, link, keys, changes, last.end(), to);
+                    last = new MapCall<>(context, link, dialect, keys, changes, last.end(), to);
                     sent.add(last.send());
                 } else {
                     MapCall<K, V> call = sent.remove();
@@ -84,9 +86,8 @@ public final class MapCalls<K, V> {
     }
 
     /// The number of entries; negative if the node has not told it.
-    public long tryCount() {
-        ByteBuffer results = isComplete && link.isReady(false, 1) ? link.call(CallLink.newRequest(false, 1).put(MapProtocol.SIZE), false)
-                : null;
+    long tryCount() {
+        ByteBuffer results = link.isReady(false, 1) ? link.call(CallLink.newRequest(false, 1).put(MapProtocol.SIZE), false) : null;
         return results == null ? -1 : results.getLong();
     }
 
@@ -96,15 +97,15 @@ public final class MapCalls<K, V> {
         return results == null ? null : new Cleared(results.getInt(), results.getInt());
     }
 
+    /// See [MapDialect#runOnKeys].
+    public List<KeyCall.Reply> runOnKeys(List<KeyCall> calls, UnaryOperator<ByteBuffer> update) {
+        return dialect.runOnKeys(calls, update);
+    }
+
     /// What has a node create a map; `null` if its first subtables are too many for that.
     public static byte @Nullable [] creationOf(MapPlan plan) {
         return !FirstSubtables.areOneBlock(plan.shape(), plan.depth()) ? null : Bytes.concat(
                 new byte[] {StructureCalls.MAP, (byte) plan.depth()}, plan.header().toArray(ValueLayout.JAVA_BYTE));
-    }
-
-    /// Whether the node does all the work of this handle's janitor.
-    public boolean cleansAll() {
-        return isComplete && link.isChosen();
     }
 
     /// Has the node change a word of the janitor if that is `expected` and no client has the role by a lease, and returns whether it has.
@@ -119,8 +120,8 @@ public final class MapCalls<K, V> {
     ///
     /// @param mayOnlyLook whether it is enough for another handle to learn that entries expire
     public @Nullable Expired expire(long suffix, boolean mayOnlyLook) {
-        boolean removes = link.hasEngine() && link.isOpen();
-        if (!removes && !(mayOnlyLook && cleansAll())) {
+        boolean removes = dialect.takesExpiry() && link.isOpen();
+        if (!removes && !mayOnlyLook) {
             return null;
         }
         ByteBuffer request = CallTime.write(context.expiry(), CallLink.newRequest(removes, TIME_BYTES + 1 + Integer.BYTES));

@@ -74,7 +74,7 @@ public final class Janitor {
     }
 
     private long inRole(ToLongFunction<Role> work) {
-        if (map.calls().cleansAll() && map.link().isReady(true, 1)) {
+        if (map.callsAll() && map.link().isReady(true, 1)) {
             return work.applyAsLong(map.calls()::trySwapJanitorWord);
         }
         try (Exclusive right = memory.exclusive(root().janitorAddress(), MapRoot.JANITOR_BYTES, Duration.ZERO)) {
@@ -184,7 +184,7 @@ public final class Janitor {
     /// Removes what has expired in the subtable at `cursor`.
     private Expired clean(long cursor, boolean mayOnlyLook, RetryBudget budget) {
         long suffix = SubtableReader.suffix(cursor);
-        Supplier<@Nullable Expired> call = () -> map.calls().expire(suffix, mayOnlyLook);
+        Supplier<@Nullable Expired> call = () -> map.calls().expire(suffix, mayOnlyLook && map.callsAll());
         Expired called = map.isManaged() ? map.insist("cleaning", call) : call.get();
         if (called != null) {
             return called;

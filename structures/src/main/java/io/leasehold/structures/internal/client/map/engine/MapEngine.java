@@ -8,11 +8,13 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.HeapViewer;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.earlier.EarlierNodes;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.map.called.CalledMap;
 import io.leasehold.structures.internal.client.map.called.MapCalls;
+import io.leasehold.structures.internal.client.map.called.MapDialect;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.onesided.MapCensus;
@@ -67,9 +69,10 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     private MapEngine(MapContext<K, V> context, CallLink link) {
         this.context = context;
         this.link = link;
-        calls = new MapCalls<>(context, link);
+        MapDialect<K, V> dialect = EarlierNodes.mapDialectOf(context, link);
+        calls = new MapCalls<>(context, link, dialect);
         oneSided = Suppliers.memoize(() -> OneSided.of(context));
-        path = link.isChosen() ? new CalledMap<>(context, link, calls, this::oneSided) : oneSided();
+        path = link.isChosen() ? dialect.pathOf(calls, this::oneSided) : oneSided();
         HeapViewer viewer = link.viewerOf(context.memory());
         mapped = viewer == null ? null : new MappedReads<>(context, viewer);
     }
@@ -105,8 +108,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         AccessPath chosen = hasNearCache ? AccessPath.ONE_SIDED : path;
         TimeLimit timeout = MapRoot.limitOf(context.options());
         return new MapEngine<>(context, context.root().traits().isManaged()
-                ? CallLink.required(context.memory(), chosen, description, timeout)
-                : new CallLink(context.memory(), chosen, description, timeout));
+                ? CallLink.required(context.memory(), chosen, description, timeout, EarlierNodes::dialectOf)
+                : new CallLink(context.memory(), chosen, description, timeout, EarlierNodes::dialectOf));
     }
 
     public MapContext<K, V> context() {
@@ -120,6 +123,11 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     /// The path that the attachment has chosen. The writes of a managed map need a [ManagedDriver] instead.
     public MapPath<K, V> path() {
         return path;
+    }
+
+    /// Whether the node also scans and cleans for the attachment.
+    boolean callsAll() {
+        return path instanceof CalledMap;
     }
 
     /// What a read tries before its [#path], if anything.
@@ -179,7 +187,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     }
 
     public void requireCurrent(String obstacle) {
-        Preconditions.checkArgument(link.isCurrent(), "'%s' %s while a node is of 0.3.0; upgrade that first", context.name(), obstacle);
+        Preconditions.checkArgument(!EarlierNodes.isBefore040(link.node()), "'%s' %s while a node is of 0.3.0; upgrade that first",
+                context.name(), obstacle);
     }
 
     /// Has the node take these traits unless it has later ones, and returns those that it has when it has evicted down to their bound.

@@ -15,6 +15,7 @@ import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.NearCache;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.async.HandleTimer;
+import io.leasehold.structures.internal.client.earlier.EarlierNodes;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.Remapping;
@@ -92,7 +93,8 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     private Handle<MapEngine<K, V>> caughtUp(Handle<MapEngine<K, V>> handle) {
         MapTraits traits = table.partitionTraits();
         try {
-            if (traits.revision() > handle.engine().context().root().traits().revision() && handle.engine().link().isCurrent()) {
+            if (traits.revision() > handle.engine().context().root().traits().revision()
+                    && !EarlierNodes.isBefore040(handle.engine().link().node())) {
                 MapTraits _ = handle.call(false, map -> map.adopt(traits));
             }
         } catch (AccessDeniedException _) {

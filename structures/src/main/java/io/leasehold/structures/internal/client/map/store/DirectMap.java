@@ -6,10 +6,12 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.earlier.EarlierNodes;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.handle.PinnedStructure;
+import io.leasehold.structures.internal.client.map.called.KeyCalls;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.change.Remapping;
@@ -279,7 +281,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     public List<KeyCall.Reply> run(String operation, List<KeyCall> some) {
         return calls.call(map -> {
             try {
-                return ManagedCalls.run(some, map.link().isCurrent(), request -> map.update(operation, request));
+                return map.calls().runOnKeys(some, request -> map.update(operation, request));
             } finally {
                 MapContext<K, V> context = map.context();
                 for (int i = 0; context.near().isOn() && i < some.size(); i++) {
@@ -294,7 +296,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     /// Returns the entries of a scan with the time that they would live if they were read all the while.
     public List<ScannedEntry<K, V>> withDeadlines(List<ScannedEntry<K, V>> group) {
         return calls.call(map -> {
-            if (!map.isCache() || !map.link().isCurrent() || group.isEmpty()) {
+            if (!map.isCache() || EarlierNodes.isBefore040(map.link().node()) || group.isEmpty()) {
                 return group;
             }
             long[] lives = map.managedCalls().lives(group.stream().map(found -> found.key().bytes().toArray(ValueLayout.JAVA_BYTE))
@@ -306,7 +308,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     /// Gives the entry of a cache another time to live, and returns whether there is one.
     public boolean retime(byte[] key, long lifeNanos) {
         try {
-            ByteBuffer request = ManagedCalls.onKey(ManagedProtocol.RETIME, lifeNanos, key, ChangeEvent.NONE);
+            ByteBuffer request = KeyCalls.onKey(ManagedProtocol.RETIME, lifeNanos, key, ChangeEvent.NONE);
             return update("expire", request).get() == ManagedProtocol.PRESENT;
         } finally {
             context().expiry().note();

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.queue;
+package io.leasehold.structures.internal.client.earlier;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.CallLink;
@@ -19,28 +19,32 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Has the node put a few short elements, and take or claim one, as a node of 0.4.0 can. It does all else one-sidedly. One-sided operations
 /// on an end of the queue take turns, a round trip each, whereas calls overlap. Thread-safe.
-final class ShortCalls<E> implements QueuePath<E> {
+public final class ShortCalls<E> implements QueuePath<E> {
     private final CallLink link;
     private final QueueState state;
     private final Codec<E> codec;
     private final OneSidedQueue<E> verbs;
+    /// A node of 0.2.0 knows no claims.
+    private final boolean isKnownToNode;
     /// A consumer that has found the queue empty only reads until that changes, so an outage leaves no waiting consumer in doubt.
     private volatile boolean wasEmpty;
 
-    ShortCalls(CallLink link, QueueState state, Codec<E> codec, OneSidedQueue<E> verbs) {
+    public ShortCalls(CallLink link, QueueState state, Codec<E> codec, OneSidedQueue<E> verbs) {
         this.link = link;
         this.state = state;
         this.codec = codec;
         this.verbs = verbs;
+        isKnownToNode = Objects.requireNonNull(link.node()).managesStructures() || !state.shape().isAcknowledged();
     }
 
     private boolean isReady(int operations) {
-        return (link.hasEngine() || !state.shape().isAcknowledged()) && link.isReady(true, operations);
+        return isKnownToNode && link.isReady(true, operations);
     }
 
     @Override

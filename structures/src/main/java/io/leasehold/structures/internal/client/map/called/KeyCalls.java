@@ -1,0 +1,52 @@
+package io.leasehold.structures.internal.client.map.called;
+
+import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.BATCH_BYTES;
+import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.BATCH_KEYS;
+import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.KEY_CALL_BYTES;
+import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.ON_KEYS;
+
+import com.google.common.collect.Iterables;
+import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.protocol.map.KeyCall;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/// Encodes the calls of [ManagedProtocol] on single keys. `KeyService` is the other end.
+public final class KeyCalls {
+    private KeyCalls() {
+    }
+
+    /// See [MapDialect#runOnKeys].
+    public static List<KeyCall.Reply> run(List<KeyCall> calls, UnaryOperator<ByteBuffer> update) {
+        int count = 0;
+        int bytes = 0;
+        for (KeyCall call : Iterables.limit(calls, BATCH_KEYS)) {
+            int more = KEY_CALL_BYTES + call.key().length + call.value().length;
+            if (count > 0 && bytes + more > BATCH_BYTES) {
+                break;
+            }
+            count++;
+            bytes += more;
+        }
+        ByteBuffer request = CallLink.newRequest(true, 1 + bytes).put(ON_KEYS);
+        calls.subList(0, count).forEach(call -> request.put(call.code()).putLong(call.number()).putLong(call.lifeNanos())
+                .putInt(call.key().length).put(call.key()).putInt(call.value().length).put(call.value()));
+        return Decoder.read(update.apply(request), in -> {
+            List<KeyCall.Reply> replies = new ArrayList<>();
+            while (in.hasMore()) {
+                replies.add(new KeyCall.Reply((byte) in.u8(), in.i64(), in.bytes()));
+            }
+            return replies;
+        });
+    }
+
+    public static ByteBuffer onKey(byte code, long number, byte[] key, byte[] value) {
+        ManagedProtocol.requireLengths(key.length, value.length);
+        return CallLink.newRequest(true, 1 + Long.BYTES + 2 * Integer.BYTES + key.length + value.length).put(code).putLong(number)
+                .putInt(key.length).put(key).putInt(value.length).put(value);
+    }
+}
