@@ -1,7 +1,9 @@
 package io.leasehold.lease.internal.client.control;
 
+import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.rdma.EndpointAddress;
 import java.util.ArrayDeque;
@@ -32,6 +34,12 @@ public final class AskedAhead implements QueriedNode {
     @Override
     public boolean offers(Feature feature) {
         return node.offers(feature);
+    }
+
+    @Override
+    public Standing peekStanding() {
+        ControlCall next = sent.peek();
+        return next != null && next.request() instanceof ReadStanding ? control.expect(next, Standing.class) : standing();
     }
 
     @Override

@@ -35,6 +35,11 @@ public interface QueriedNode {
         return callHere("ask for the node's cluster", new ReadStanding(), Standing.class);
     }
 
+    /// As [#standing], but a response that was [asked ahead][AskedAhead] also serves the next such question.
+    default Standing peekStanding() {
+        return standing();
+    }
+
     /// Needs [Feature#MOVES].
     default RosterPage page(int from) {
         return callHere("read the roster", new ReadRoster(from), RosterPage.class);

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.client.session;
 
 import com.google.common.collect.Maps;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.client.control.ParallelQuery;
 import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Binds a session to one cluster, and checks each node and each roster against that cluster before the session uses them. Thread-safe.
@@ -77,13 +79,14 @@ public final class ClusterBinding {
 
     /// Binds a new session by its listed nodes, and returns the addresses at which nodes of its cluster have responded.
     ///
+    /// @param poll gets a node's vote, as [Election#ask] does
     /// @throws NodeUnavailableException if no cluster has a majority
-    List<EndpointAddress> elect() {
+    List<EndpointAddress> elect(Function<EndpointAddress, Optional<Optional<Standing>>> poll) {
         List<EndpointAddress> voters = members.likelySeeds(Election.VOTERS_MAX);
         if (voters.size() < 2) {
             return List.of();
         }
-        Election election = new Election(queries, voters, Map.of(), Election.untilMostOf(voters.size()));
+        Election election = new Election(queries, voters, Map.of(), Election.untilMostOf(voters.size()), poll);
         name = election.name().orElseThrow(() -> divided(election));
         id = election.id(name).orElseThrow(() -> divided(election));
         Map<EndpointAddress, Standing> votes = election.votes();
@@ -318,6 +321,7 @@ public final class ClusterBinding {
 
         @Override
         public void admit(QueriedNode node) {
+            route.admit(node);
             Verdict verdict = node.offers(Feature.STANDING) ? binding.learnFrom(node, requireId(node)) : binding.learnFrom(node);
             verdict.objection().ifPresent(objection -> {
                 throw NodeUnavailableException.of(objection, null);

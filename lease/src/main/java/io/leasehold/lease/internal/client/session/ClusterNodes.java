@@ -11,6 +11,7 @@ import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
@@ -27,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -62,6 +64,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     private final AtomicReferenceArray<@Nullable SessionLife> lives = new AtomicReferenceArray<>(NODES_MAX);
     private final ReentrantLock[] connecting = new ReentrantLock[LOCKS];
     private final AtomicReferenceArray<@Nullable Failure> failures = new AtomicReferenceArray<>(NODES_MAX);
+    private final EarlySessions early;
     private final AtomicInteger turn;
     private final List<Future<?>> timers = new CopyOnWriteArrayList<>();
     private final AtomicInteger polls = new AtomicInteger();
@@ -100,6 +103,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         this.ownsDevice = ownsDevice;
         this.options = options;
         this.ids = ids;
+        early = new EarlySessions(allegiance.queries(), this::newLife);
         turn = new AtomicInteger(ids.get().hashCode() & 0xffff);
         for (int i = 0; i < LOCKS; i++) {
             connecting[i] = new ReentrantLock();
@@ -109,13 +113,12 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
 
     /// Binds to the cluster of most nodes, connects to one of them, and starts the timers.
     ///
-    /// @param connectsAhead whether it connects to the other nodes that have voted too, in the background, and prepares for calls there.
-    ///        Opening a structure is likely to need them, and a session that stays unused ends as idle.
+    /// @param connectsAhead whether the nodes vote through sessions, which it keeps and prepares for calls. Opening a structure is
+    ///        likely to need them, and a session that stays unused ends as idle.
     public void connectAny(boolean connectsAhead) {
-        List<Integer> silent = elect();
+        List<Integer> silent = elect(connectsAhead ? early::poll : address -> Election.ask(allegiance.queries(), address));
         if (connectsAhead) {
-            numbers().stream().limit(Election.VOTERS_MAX).filter(node -> !silent.contains(node) && seemsWell(node))
-                    .forEach(node -> Threads.upkeep("leasehold-connect").start(() -> connectAhead(node)));
+            connectAhead(numbers().stream().filter(node -> !silent.contains(node) && seemsWell(node)).limit(Election.VOTERS_MAX).toList());
         }
         Comparator<Integer> silentLast = Comparator.comparing(silent::contains);
         NodeUnavailableException failure = null;
@@ -137,7 +140,14 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
                 : NodeUnavailableException.of("the cluster has no memory node yet; start one, or await it with Cluster.await", null);
     }
 
-    private void connectAhead(int node) {
+    private void connectAhead(List<Integer> nodes) {
+        CompletableFuture<?>[] jobs = nodes.stream()
+                .map(node -> CompletableFuture.runAsync(() -> prepareCalls(node), Threads.waiter("leasehold-connect")::start))
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?> _ = CompletableFuture.allOf(jobs).whenComplete((_, _) -> early.keepOnly(List.of()));
+    }
+
+    private void prepareCalls(int node) {
         try {
             life(node).current().connectCalls();
         } catch (LeaseException | IllegalStateException | RdmaException e) {
@@ -146,10 +156,11 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     }
 
     /// Returns the nodes that have not responded. If they have had a whole timeout, the next operation does not wait for them again.
-    private List<Integer> elect() {
+    private List<Integer> elect(Function<EndpointAddress, Optional<Optional<Standing>>> poll) {
         long start = SystemClock.NANOS.getAsLong();
-        List<EndpointAddress> responders = allegiance.elect();
+        List<EndpointAddress> responders = allegiance.elect(poll);
         long now = SystemClock.NANOS.getAsLong();
+        early.keepOnly(responders);
         List<Integer> silent = numbers().stream().filter(node -> Collections.disjoint(members.likelyRoutes(node), responders)).toList();
         if (now - start >= SystemClock.nanosOf(options.connectTimeout()) && numbers().size() <= Election.VOTERS_MAX) {
             silent.forEach(node -> members.likelyRoutes(node).stream().findFirst().ifPresent(address -> failures.set(node,
@@ -316,9 +327,13 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         throw numbers().contains(node) ? misses.getFirst() : members.unknown(node);
     }
 
+    private SessionLife newLife(Route route) {
+        return new SessionLife(device, false, allegiance.guarding(route), options, ids, SessionLife.Kind.IDLING);
+    }
+
     private SessionLife connectBy(int node, EndpointAddress route) {
-        SessionLife life = new SessionLife(device, false, allegiance.guarding(members.following(node, route)), options, ids,
-                SessionLife.Kind.IDLING);
+        Route following = members.following(node, route);
+        SessionLife life = early.take(route, following).orElseGet(() -> newLife(following));
         try {
             int found = life.first().node();
             members.met(route, found);
@@ -440,6 +455,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
             connecting[i].lock();
             connecting[i].unlock();
         }
+        early.close();
         owned().forEach(SessionLife::close);
         if (ownsDevice) {
             device.close();

@@ -1,5 +1,7 @@
 package io.leasehold.lease.internal.client.session;
 
+import io.leasehold.lease.internal.client.control.ParallelQuery;
+import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionlessQueries;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,9 +41,15 @@ final class Election {
     /// @param suffice whether the election can do without the nodes that have not responded yet; an earlier release gives an empty vote
     Election(SessionlessQueries queries, List<EndpointAddress> voters, Map<EndpointAddress, Standing> known,
             Predicate<Collection<Optional<Standing>>> suffice) {
+        this(queries, voters, known, suffice, address -> ask(queries, address));
+    }
+
+    /// @param poll gets a node's vote, or nothing if the node does not respond
+    Election(SessionlessQueries queries, List<EndpointAddress> voters, Map<EndpointAddress, Standing> known,
+            Predicate<Collection<Optional<Standing>>> suffice, Function<EndpointAddress, Optional<Optional<Standing>>> poll) {
         this.queries = queries;
         Map<EndpointAddress, Optional<Standing>> responses = ParallelQuery.of(voters.stream().filter(at -> !known.containsKey(at)).toList(),
-                this::ask, suffice, GRACE);
+                poll, suffice, GRACE);
         responders = responses.keySet();
         votes.putAll(known);
         responses.forEach((address, vote) -> vote.ifPresent(standing -> votes.put(address, standing)));
@@ -49,8 +58,13 @@ final class Election {
         votes.values().removeIf(standing -> !runs.add(standing.epoch()));
     }
 
-    private Optional<Optional<Standing>> ask(EndpointAddress address) {
-        return queries.ask(address, node -> Optional.of(node.offers(Feature.STANDING) ? Optional.of(node.standing()) : Optional.empty()));
+    /// Gets a node's vote without a session.
+    static Optional<Optional<Standing>> ask(SessionlessQueries queries, EndpointAddress address) {
+        return queries.ask(address, node -> Optional.of(voteOf(node)));
+    }
+
+    static Optional<Standing> voteOf(QueriedNode node) {
+        return node.offers(Feature.STANDING) ? Optional.of(node.peekStanding()) : Optional.empty();
     }
 
     /// The rule by which a silent minority of `voters` is not waited for: most have responded, and they do not disagree.
@@ -130,7 +144,7 @@ final class Election {
 
     /// A member has no id while its cluster is being founded, and after a restart.
     private boolean isMember(Listing listing, long id, long otherEpoch) {
-        return !listing.hasLeft() && ask(EndpointAddress.parse(listing.address(), queries.options().device().provider()))
+        return !listing.hasLeft() && ask(queries, EndpointAddress.parse(listing.address(), queries.options().device().provider()))
                 .flatMap(vote -> vote).filter(found -> found.epoch() != otherEpoch
                         && (found.cluster() == id || (found.cluster() == 0 && found.node() == listing.node()))).isPresent();
     }

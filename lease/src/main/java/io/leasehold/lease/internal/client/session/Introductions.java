@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.internal.client.control.ParallelQuery;
 import io.leasehold.lease.internal.client.session.PeerSurvey.Response;
 import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.names.Listing;

@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.client.session;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.client.control.ParallelQuery;
 import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionState;
 import io.leasehold.lease.internal.names.Listing;

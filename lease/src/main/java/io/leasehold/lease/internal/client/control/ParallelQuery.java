@@ -1,4 +1,4 @@
-package io.leasehold.lease.internal.client.session;
+package io.leasehold.lease.internal.client.control;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -14,7 +14,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /// Asks a few nodes at once, so that a silent one delays nobody who can do without it.
-final class ParallelQuery {
+public final class ParallelQuery {
     private ParallelQuery() {
     }
 
@@ -22,7 +22,8 @@ final class ParallelQuery {
     /// the interrupt status.
     ///
     /// @param ask ends by itself, with nothing if the node does not respond
-    static <K, V> Map<K, V> of(Collection<K> nodes, Function<K, Optional<V>> ask, Predicate<Collection<V>> suffice, Duration grace) {
+    public static <K, V> Map<K, V> of(Collection<K> nodes, Function<K, Optional<V>> ask, Predicate<Collection<V>> suffice,
+            Duration grace) {
         Map<K, V> responses = new ConcurrentHashMap<>();
         AtomicInteger open = new AtomicInteger(nodes.size());
         CountDownLatch enough = new CountDownLatch(nodes.isEmpty() ? 0 : 1);
