@@ -5,6 +5,7 @@ import static io.leasehold.structures.internal.protocol.map.MapProtocol.TIME_BYT
 
 import com.google.common.primitives.Bytes;
 import io.leasehold.structures.internal.client.handle.CallLink;
+import io.leasehold.structures.internal.client.handle.SentCall;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.format.map.FirstSubtables;
@@ -15,11 +16,14 @@ import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
+import io.leasehold.structures.internal.retry.Begun;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +97,23 @@ public final class MapCalls<K, V> {
 
     /// Has the node remove some entries from a position on; `null` if it has not. The link must [be ready][CallLink#isReady].
     public @Nullable Cleared tryClear(int position) {
-        ByteBuffer results = link.callForMemory(CallLink.newRequest(true, 1 + Integer.BYTES).put(MapProtocol.CLEAR).putInt(position));
+        return clearedBy(link.callForMemory(clearRequest(position)));
+    }
+
+    /// Sends the first such call, on a [warm][CallLink#isWarm] link.
+    ///
+    /// @param insists see [SentCall#results]
+    public Begun<Cleared> beginClear(BooleanSupplier insists) {
+        SentCall sent = link.sendAhead(clearRequest(0), true, true);
+        Supplier<@Nullable Cleared> outcome = () -> clearedBy(sent.results(insists.getAsBoolean()));
+        return new Begun<>(false, true, outcome);
+    }
+
+    private static ByteBuffer clearRequest(int position) {
+        return CallLink.newRequest(true, 1 + Integer.BYTES).put(MapProtocol.CLEAR).putInt(position);
+    }
+
+    private static @Nullable Cleared clearedBy(@Nullable ByteBuffer results) {
         return results == null ? null : new Cleared(results.getInt(), results.getInt());
     }
 

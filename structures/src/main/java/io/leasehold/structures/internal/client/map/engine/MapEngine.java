@@ -35,6 +35,7 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -42,6 +43,7 @@ import io.leasehold.structures.internal.value.CodecName;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -207,6 +209,11 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         }
         return isManaged() ? this.<Cleared>insist("clear", () -> calls.tryClear(position))
                 : link.isReady(true, 1) ? calls.tryClear(position) : null;
+    }
+
+    /// See [MapCalls#beginClear]. It returns `null` if the call would need another request before it.
+    public @Nullable Begun<Cleared> beginClear(BooleanSupplier insists) {
+        return link.leavesClearingToNode() && link.isWarm() ? calls.beginClear(insists) : null;
     }
 
     /// Makes an update of [ManagedCalls], and returns its results.

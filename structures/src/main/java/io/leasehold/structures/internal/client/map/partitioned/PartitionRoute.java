@@ -18,6 +18,8 @@ import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.MapStore;
+import io.leasehold.structures.internal.protocol.map.Cleared;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.util.Map;
@@ -25,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +74,12 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
     boolean tryMapped(MapStore.Changes<K, V> some) {
         DirectMap<K, V> known = map;
         return known != null && known.tryMapped(some.keys, some.changes, some.from, some.to);
+    }
+
+    /// See [MapEngine#beginClear]. It returns `null` unless the partition is open.
+    @Nullable Begun<Cleared> beginClear(BooleanSupplier insists) {
+        Handle<MapEngine<K, V>> known = current;
+        return known == null ? null : known.begin(engine -> engine.beginClear(insists));
     }
 
     Cell cell() {

@@ -154,9 +154,9 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
 
     @Override
     public boolean clearAtNodes(BulkChange removals) {
-        LongAdder cleared = new LongAdder();
-        onEach(partitions, partition -> cleared.add(partition.map().clearAtNodes(removals) ? 1 : 0));
-        return cleared.sum() == partitions.size();
+        PartitionClears<K, V> clears = new PartitionClears<>(partitions, removals);
+        onEach(clears.makeFirstCalls(), Runnable::run);
+        return clears.areAllDone();
     }
 
     @Override

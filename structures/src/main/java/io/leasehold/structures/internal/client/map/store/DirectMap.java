@@ -146,10 +146,14 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         }
     }
 
-    /// Each call is an operation of its own, so the next goes on where a partition has moved to.
     @Override
     public boolean clearAtNodes(BulkChange removals) {
-        for (int position = 0; position < ScanPage.END;) {
+        return clearFrom(0, removals);
+    }
+
+    /// As [#clearAtNodes], from a position on. Each call is an operation of its own, so the next goes on where a partition has moved to.
+    public boolean clearFrom(int first, BulkChange removals) {
+        for (int position = first; position < ScanPage.END;) {
             Cleared cleared = calls.<Integer, @Nullable Cleared>call(position, MapEngine::tryClear);
             if (cleared == null) {
                 return false;
