@@ -147,7 +147,7 @@ public final class ControlChannel {
 
     /// As [#open(Hello, long)], for a new channel, and starts further calls right behind the introduction.
     ///
-    /// @param followers runs when the node's features are known. The node must serve these calls without a session, since it may refuse one.
+    /// @param followers runs when the node's features are known. The node may refuse the session, so these calls must need none.
     public Welcome open(Hello hello, Supplier<List<ControlCall>> followers, long deadlineNanos) {
         closeLines();
         ControlLine fresh = source.connect(deadlineNanos);

@@ -58,6 +58,7 @@ import io.leasehold.rdma.RdmaDevice;
 import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -450,8 +451,13 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
 
     /// A node without [Feature#STANDING] serves no question without a session.
     private List<ControlCall> callsFor(List<Request> questions) {
-        return questions.stream().filter(question -> offers(question instanceof ReadPeers ? Feature.INTRODUCTIONS : Feature.STANDING))
-                .map(question -> ControlCall.within(timeoutNanos, "ask for the node's cluster", question, null)).toList();
+        List<ControlCall> known = new ArrayList<>(questions.size());
+        for (Request question : questions) {
+            if (offers(question instanceof ReadPeers ? Feature.INTRODUCTIONS : Feature.STANDING)) {
+                known.add(ControlCall.within(timeoutNanos, "ask for the node's cluster", question, null));
+            }
+        }
+        return known;
     }
 
     /// Connects the streams that the first calls will take, in the background.

@@ -123,7 +123,7 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
         List<Integer> registrars = members().knownRegistrars();
         List<Integer> open = registrars.stream().filter(this::isConnected).toList();
         int missing = registrars.size() / 2 + 1;
-        Map<Integer, BooleanSupplier> asked = Maps.toMap(open.stream().limit(missing).toList(), this::askWitness);
+        Map<Integer, BooleanSupplier> asked = Maps.toMap(open.subList(0, Math.min(missing, open.size())), this::askWitness);
         for (int node : open) {
             missing -= missing > 0 && asked.getOrDefault(node, () -> isWitness(node)).getAsBoolean() ? 1 : 0;
         }
