@@ -155,9 +155,16 @@ public final class RemoteHeap {
             return writer == 0 ? core.call(operation + " in heap " + name, request, expected)
                     : core.callHere(operation + " in heap " + name, request, expected);
         } catch (NoSuchNameException e) {
-            isDestroyed.set(true);
-            throw identity.gone(e);
+            throw noteGone(e);
         }
+    }
+
+    /// Notes that the node has reported the heap as destroyed, and returns what the caller has to throw.
+    /// @hidden
+    @InternalApi
+    public NoSuchNameException noteGone(LeaseException report) {
+        isDestroyed.set(true);
+        return identity.gone(report);
     }
 
     static List<Range> ranges(List<Extent> extents) {

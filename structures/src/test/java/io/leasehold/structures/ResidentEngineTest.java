@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
@@ -174,7 +175,7 @@ public final class ResidentEngineTest {
 
         client.session.close();
 
-        assertThat(client.set()).isEmpty();
+        assertThatThrownBy(client::set).isInstanceOf(AccessDeniedException.class);
         assertThat(map.get(0L)).isNotNull().isEqualTo(before);
     }
 
@@ -195,7 +196,7 @@ public final class ResidentEngineTest {
         assertThat(client.caller.visit(_ -> true)).isTrue();
 
         rights = Set.of();
-        Await.until(LONG, "the node passes no request on", () -> client.set().length == 0);
+        Await.until(LONG, "the node passes no request on", () -> catchThrowable(client::set) instanceof AccessDeniedException);
         assertThatThrownBy(() -> client.session.openHeap("map")).isInstanceOf(AccessDeniedException.class);
     }
 

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.resident;
 
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.call.Caller;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -62,7 +63,7 @@ public interface ResidentCaller extends Caller {
 
     /// As [Caller#callAndWait]. The engine's stream has a timeout of its own. Request and response lie in their arrays up to their limits.
     ///
-    /// @return no bytes if the node has not passed the request on, because the heap is gone or the session may not use it
+    /// @throws AccessDeniedException if the node has not passed the request on; [EngineRefusal#of] tells why
     ByteBuffer callEngine(String provider, ByteBuffer request, boolean isUpdate, Duration timeout);
 
     /// As [#callEngine], but the calling thread goes on while the node works. It may ask for the response once. A request that cannot

@@ -1,7 +1,6 @@
 package io.leasehold.lease.internal.client.call;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.client.control.CallbackQueue;
 import io.leasehold.lease.internal.client.control.Connector;
@@ -231,19 +230,14 @@ public final class SessionCalls {
 
         @Override
         public ByteBuffer callEngine(String provider, ByteBuffer request, boolean isUpdate, Duration timeout) {
+            started.increment();
             if (entrance != null) {
-                started.increment();
                 return ByteBuffer.wrap(entrance.call(allocation, request));
             }
-            try {
-                started.increment();
-                if (!takesEnginesStream(request)) {
-                    return providers().call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), () -> Duration.ZERO);
-                }
-                return engine.call(provider, allocation, isUpdate, request, CallClient.UNLIMITED_NANOS, () -> Duration.ZERO);
-            } catch (AccessDeniedException _) {
-                return ByteBuffer.allocate(0);
+            if (!takesEnginesStream(request)) {
+                return providers().call(provider, allocation, isUpdate, request, SystemClock.nanosOf(timeout), () -> Duration.ZERO);
             }
+            return engine.call(provider, allocation, isUpdate, request, CallClient.UNLIMITED_NANOS, () -> Duration.ZERO);
         }
 
         /// A renewal or a listener must not wait for a virtual thread that leads, and has no carrier.
@@ -284,13 +278,7 @@ public final class SessionCalls {
         }
 
         private Supplier<ByteBuffer> outcomeOf(BlockingCall call) {
-            return () -> {
-                try {
-                    return engine.await(call);
-                } catch (AccessDeniedException _) {
-                    return ByteBuffer.allocate(0);
-                }
-            };
+            return () -> engine.await(call);
         }
     }
 }

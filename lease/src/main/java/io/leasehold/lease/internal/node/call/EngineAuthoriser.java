@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.node.memory.EngineHeapLock;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.resident.EngineRefusal;
 import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry;
 import io.leasehold.lease.internal.resident.Resident;
@@ -255,6 +256,20 @@ public final class EngineAuthoriser {
         engine.permits.add(permit);
         owner.add(permit);
         reviewLater();
+    }
+
+    /// Tells why [#admit] has given the session no permit. See [EngineRefusal].
+    String refusalOf(NodeSession session, long allocation) {
+        NodeHeap heap = heaps.findHeap(allocation);
+        if (heap == null) {
+            return EngineRefusal.GONE.ending();
+        }
+        try {
+            permissions.checkMayOpen(session, heap.target().kind(), heap.target().name());
+            return EngineRefusal.NO_ROOM.ending();
+        } catch (RefusedException e) {
+            return e.reply().detail() + EngineRefusal.DENIED.ending();
+        }
     }
 
     private Engine attach(ResidentProvider from, NodeHeap heap) {

@@ -1,10 +1,12 @@
 package io.leasehold.lease.internal.node.call;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
+import io.leasehold.lease.internal.resident.EngineRefusal;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.HeapView;
 import io.leasehold.lease.internal.resident.LocalEngineRegistry.Entrance;
@@ -116,7 +118,7 @@ final class SessionPermits implements Entrance {
             LOG.log(System.Logger.Level.WARNING, "the device has no loopback queue pair for calls, so clients work one-sidedly", e);
         }
         if (find(allocation) == null) {
-            throw new RefusedException(Reason.NOT_PERMITTED, "the heap is gone, or the session may not call its engine");
+            throw new RefusedException(Reason.NOT_PERMITTED, authoriser.refusalOf(session, allocation));
         }
     }
 
@@ -164,11 +166,15 @@ final class SessionPermits implements Entrance {
     @Override
     public byte[] call(long allocation, ByteBuffer request) {
         byte[] response = respond(allocation, request, true);
-        if (response == null) {
-            awaitDecision(allocation);
+        // As on a stream, it asks again if a new permit has ended before its first use.
+        while (response == null) {
+            String refusal = awaitDecision(allocation);
+            if (refusal != null) {
+                throw AccessDeniedException.of("the node refuses a call: " + refusal, null);
+            }
             response = respond(allocation, request, true);
         }
-        return response == null ? new byte[0] : response;
+        return response;
     }
 
     void offerView(HeapView.Parts view) {
@@ -184,16 +190,22 @@ final class SessionPermits implements Entrance {
     public boolean visit(long allocation, NoInline.Step<ResidentMemory, RuntimeException> work) {
         EnginePermit permit = find(allocation);
         if (permit == null || !permit.isAdmitted()) {
-            awaitDecision(allocation);
+            String _ = awaitDecision(allocation);
             permit = find(allocation);
         }
         return permit != null && permit.visit(work);
     }
 
-    private void awaitDecision(long allocation) {
+    /// Returns the detail of the refusal, or `null` if the session has got its permit.
+    private @Nullable String awaitDecision(long allocation) {
         CountDownLatch decided = new CountDownLatch(1);
-        ask(new Scope(allocation, ENGINE), _ -> decided.countDown());
+        AtomicReference<@Nullable String> detail = new AtomicReference<>(EngineRefusal.UNSTATED.ending());
+        ask(new Scope(allocation, ENGINE), refusal -> {
+            detail.set(refusal == null ? null : refusal.reply().detail());
+            decided.countDown();
+        });
         boolean _ = Uninterruptibles.awaitUninterruptibly(decided, ADMISSION_SECONDS, TimeUnit.SECONDS);
+        return detail.get();
     }
 
     @Nullable EnginePermit find(long allocation) {

@@ -25,15 +25,13 @@ final class BlockedCallRetry {
 
     private final CallRoute route;
     private final LeasedMemory memory;
-    private final boolean writes;
     private final boolean waitsForMemory;
     private final RetryDeadline deadline;
     private int repeats;
     private int refusals;
 
-    BlockedCallRetry(CallRoute route, boolean writes, boolean waitsForMemory) {
+    BlockedCallRetry(CallRoute route, boolean waitsForMemory) {
         this.route = route;
-        this.writes = writes;
         this.waitsForMemory = waitsForMemory;
         memory = route.memory;
         deadline = route.timeout.start(memory, "an operation on '" + memory.rootHeap().name() + "'");
@@ -65,9 +63,6 @@ final class BlockedCallRetry {
 
     /// Returns whether to call again.
     private boolean tryRemove(ByteBuffer response, boolean isLast) {
-        if (response.limit() == 0) {
-            return tryAdmission();
-        }
         Declined declined = response.get(0) == StructureCalls.NO_HANDLE ? Declined.busy("the node keeps closing its handle")
                 : DeclineCodec.read(response);
         String why = String.valueOf(declined.getMessage());
@@ -96,16 +91,6 @@ final class BlockedCallRetry {
 
     private String name() {
         return memory.rootHeap().name();
-    }
-
-    /// The node has not passed the request on. Unless its control thread knows why, it has no room for the engine.
-    private boolean tryAdmission() {
-        memory.confirmRights(writes);
-        if (++refusals < REFUSALS_MAX) {
-            return true;
-        }
-        route.backOff();
-        return false;
     }
 
     private boolean awaitMemory(Declined lack, boolean isLast) {
@@ -138,7 +123,7 @@ final class BlockedCallRetry {
     }
 
     private boolean tryChangeRoot(byte change) {
-        Supplier<ByteBuffer> attempt = () -> RootCalls.send(route.caller, change);
+        Supplier<ByteBuffer> attempt = () -> RootCalls.send(memory, route.caller, change);
         return overcome(attempt.get(), attempt) != null;
     }
 }

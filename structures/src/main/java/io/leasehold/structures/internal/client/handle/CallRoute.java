@@ -1,15 +1,13 @@
 package io.leasehold.structures.internal.client.handle;
 
 import com.google.common.base.Throwables;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
-import io.leasehold.lease.internal.resident.Declined;
-import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
-import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryDeadline;
@@ -65,11 +63,7 @@ public final class CallRoute {
     }
 
     public static boolean isDone(ByteBuffer response) {
-        return statusOf(response) == StructureCalls.DONE;
-    }
-
-    private static byte statusOf(ByteBuffer response) {
-        return response.limit() == 0 ? StructureCalls.NO_HANDLE : response.get(0);
+        return response.get(0) == StructureCalls.DONE;
     }
 
     /// See [CallLink#backOff].
@@ -157,7 +151,7 @@ public final class CallRoute {
 
     @Nullable ByteBuffer resultsOf(ByteBuffer response, ByteBuffer request, byte type, boolean waitsForMemory) {
         return isDone(response) ? response.position(1)
-                : new BlockedCallRetry(this, writes(type), waitsForMemory).overcome(response, () -> attempt(request, type));
+                : new BlockedCallRetry(this, waitsForMemory).overcome(response, () -> attempt(request, type));
     }
 
     /// See [CallLink#isWarm].
@@ -220,7 +214,9 @@ public final class CallRoute {
         try {
             return sent.get();
         } catch (CapacityException e) {
-            return turnedAway(request, e);
+            return Refusals.responseTo(e, request);
+        } catch (AccessDeniedException e) {
+            return refused(e, request);
         } catch (OutcomeUnknownException e) {
             if (repeats) {
                 return repeat(request, e);
@@ -250,10 +246,10 @@ public final class CallRoute {
     }
 
     private ByteBuffer checked(ByteBuffer response, long number) {
-        if (statusOf(response) == StructureCalls.IN_DOUBT) {
+        if (response.get(0) == StructureCalls.IN_DOUBT) {
             throw OutcomeUnknownException.of("the node cannot tell whether the operation took effect: read first", null);
         }
-        if (statusOf(response) == StructureCalls.NO_HANDLE) {
+        if (response.get(0) == StructureCalls.NO_HANDLE) {
             handle.compareAndSet(number, 0);
         }
         return response;
@@ -266,7 +262,7 @@ public final class CallRoute {
         try {
             Stake.raise();
             ByteBuffer response = send(lane.stamp(request));
-            if (!isDone(response) && statusOf(response) != StructureCalls.IN_DOUBT) {
+            if (!isDone(response) && response.get(0) != StructureCalls.IN_DOUBT) {
                 Stake.lower(wasRaised);
             }
             return response;
@@ -285,8 +281,12 @@ public final class CallRoute {
     private void requireRecentResponse() {
         if (isSilent()) {
             long nowNanos = memory.clock().getAsLong();
-            ByteBuffer _ = caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1).put(StructureCalls.VERSION), false,
-                    CALL_TIMEOUT);
+            try {
+                ByteBuffer _ = caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.allocate(1).put(StructureCalls.VERSION), false,
+                        CALL_TIMEOUT);
+            } catch (AccessDeniedException e) {
+                ByteBuffer _ = Refusals.responseTo(e, memory, true);
+            }
             probedNanos = nowNanos;
         }
     }
@@ -299,17 +299,16 @@ public final class CallRoute {
         try {
             return sendOnce(request);
         } catch (CapacityException e) {
-            return turnedAway(request, e);
+            return Refusals.responseTo(e, request);
+        } catch (AccessDeniedException e) {
+            return refused(e, request);
         }
     }
 
-    /// A node whose Java heap is short turns a request away, which must not pass for a lack of memory in the structure.
-    private static ByteBuffer turnedAway(ByteBuffer request, CapacityException refusal) {
-        GrowingBuffer response = new GrowingBuffer(0);
-        // There may never be room for a long request.
-        DeclineCodec.write(new Declined(request.limit() > ResidentCaller.REQUEST_BYTES_MAX ? Declined.Reason.UNABLE : Declined.Reason.BUSY,
-                String.valueOf(refusal.getMessage())), response);
-        return response.bytes().flip();
+    private ByteBuffer refused(AccessDeniedException refusal, ByteBuffer request) {
+        ByteBuffer response = Refusals.responseTo(refusal, memory, writes(request.get(1)));
+        backOff();
+        return response;
     }
 
     private ByteBuffer sendOnce(ByteBuffer request) {
@@ -324,7 +323,7 @@ public final class CallRoute {
         do {
             try {
                 ByteBuffer response = sendOnce(request);
-                if (statusOf(response) == StructureCalls.NO_HANDLE) {
+                if (response.get(0) == StructureCalls.NO_HANDLE) {
                     break;
                 }
                 return response;

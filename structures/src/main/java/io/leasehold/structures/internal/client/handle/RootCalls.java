@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.handle;
 
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
@@ -38,11 +39,7 @@ public final class RootCalls {
 
     /// The first [StructureCalls#ROOT_BYTES_MAX] of a finished root.
     public @Nullable MemorySegment read() {
-        MemorySegment root = call(new byte[0]);
-        if (root == null && memory != null) {
-            memory.confirmRights(false);
-        }
-        return finished(root);
+        return finished(call(new byte[0]));
     }
 
     /// As [#read], but the node first creates a missing structure by the `creation` of [StructureCalls], unless that is `null`.
@@ -72,7 +69,7 @@ public final class RootCalls {
     }
 
     private @Nullable MemorySegment call(byte[] creation) {
-        ByteBuffer response = caller == null ? null : send(caller, creation);
+        ByteBuffer response = memory == null || caller == null ? null : send(memory, caller, creation);
         if (response == null || !CallRoute.isDone(response)) {
             return null;
         }
@@ -81,8 +78,12 @@ public final class RootCalls {
         return root;
     }
 
-    static ByteBuffer send(ResidentCaller caller, byte... creation) {
+    static ByteBuffer send(LeasedMemory memory, ResidentCaller caller, byte... creation) {
         ByteBuffer request = ByteBuffer.allocate(2 + creation.length).put(StructureCalls.VERSION).put(StructureCalls.ROOT).put(creation);
-        return caller.callEngine(StructureCalls.PROVIDER, request, creation.length > 0, CallRoute.CALL_TIMEOUT);
+        try {
+            return caller.callEngine(StructureCalls.PROVIDER, request, creation.length > 0, CallRoute.CALL_TIMEOUT);
+        } catch (AccessDeniedException e) {
+            return Refusals.responseTo(e, memory, creation.length > 0);
+        }
     }
 }
