@@ -52,7 +52,7 @@ final class EventCostsTest {
     }
 
     private static long threads(String name) {
-        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().equals(name)).count();
+        return Thread.getAllStackTraces().keySet().stream().filter(thread -> thread.getName().startsWith(name)).count();
     }
 
     private static long listenerThreads() {
@@ -96,28 +96,53 @@ final class EventCostsTest {
     /// The local link has no streams, so its calls take a queue pair as those on a card do.
     @ParameterizedTest
     @EnumSource(value = Link.class, names = {"TCP", "LOCAL"})
-    void aHundredSubscriptionsWaitWithoutThreads_aSlowOneDelaysNoOther_andClosedOnesLeaveNothing(Link link) {
-        try (TestCluster cluster = TestCluster.inMemory(1).over(link).startAll()) {
+    void aHundredSubscriptionsWaitWithoutThreads_andClosedOnesLeaveNothing(Link link) {
+        try (TestCluster cluster = TestCluster.inMemory(1).memory(128 << 20).over(link).startAll()) {
             TestNode node = cluster.node(0);
-            RemoteHashMap<Integer, Integer> written = map(Leasehold.on(cluster.session("writer"))).open();
-            RemoteHashMap<Integer, Integer> watched = map(Leasehold.on(cluster.session("listener"))).open();
-            CompletableFuture<Void> gate = new CompletableFuture<>();
+            Leasehold client = Leasehold.on(cluster.session("listener"));
+            List<RemoteHashMap<Integer, Integer>> maps = IntStream.range(0, 100)
+                    .mapToObj(number -> client.map("costs " + number, Codec.INT, Codec.INT).timeout(LONG).events().open()).toList();
             AtomicInteger heard = new AtomicInteger();
-            Subscription slow = watched.listen(_ -> gate.join(), () -> { });
-            List<Subscription> others = Stream.generate(() -> watched.listen(_ -> heard.incrementAndGet(), () -> { })).limit(99).toList();
+            List<Subscription> subscriptions = maps.stream().map(map -> map.listen(_ -> heard.incrementAndGet(), () -> { })).toList();
             Await.until(LONG, "all are parked", () -> calls(node) == 100 && listenerThreads() == 0);
             assertThat(node.embedded().ledger().largestBytes(Purpose.CALLS)).as("their charge").isGreaterThan(64 << 10);
 
-            IntStream.range(0, 10).forEach(key -> written.set(key, key));
-            Await.until(LONG, "the others have all events", () -> heard.get() == 990);
-            Await.until(LONG, "only the slow one has a thread", () -> calls(node) == 99 && listenerThreads() == 1);
-            gate.complete(null);
+            maps.forEach(map -> map.set(1, 1));
+            Await.until(LONG, "all have heard", () -> heard.get() == 100 && calls(node) == 100 && listenerThreads() == 0);
 
-            others.forEach(Subscription::close);
+            subscriptions.subList(0, 50).forEach(Subscription::close);
+            Await.until(LONG, "half of the reads are left", () -> calls(node) == 50);
+            maps.subList(50, 99).forEach(RemoteHashMap::close);
             Await.until(LONG, "one read is left", () -> calls(node) == 1);
-            watched.close();
-            assertThat(slow.isActive()).isFalse();
+            client.close();
+            assertThat(subscriptions).noneMatch(Subscription::isActive);
             Await.until(LONG, "no read is left", () -> calls(node) == 0);
+        }
+    }
+
+    @Test
+    void aThousandSubscriptionsToAMapShareOneRead_andASlowOneDelaysNoOther() {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll()) {
+            TestNode node = cluster.node(0);
+            RemoteHashMap<Integer, Integer> written = map(cluster.client(0)).open();
+            RemoteHashMap<Integer, Integer> watched = map(cluster.client(0)).open();
+            CompletableFuture<Void> gate = new CompletableFuture<>();
+            AtomicInteger heard = new AtomicInteger();
+            Subscription slow = watched.listen(_ -> {
+                gate.join();
+                heard.incrementAndGet();
+            }, () -> { });
+            List<Subscription> others = Stream.generate(() -> watched.listen(_ -> heard.incrementAndGet(), () -> { })).limit(999).toList();
+            others.getFirst().close();
+            Await.until(LONG, "one read is parked", () -> calls(node) == 1 && listenerThreads() == 0);
+
+            IntStream.range(0, 3).forEach(key -> written.set(key, key));
+            Await.until(LONG, "the others have all events", () -> heard.get() == 3 * 998);
+            Await.until(LONG, "at most the slow one has a thread", () -> calls(node) == 1 && listenerThreads() <= 1);
+
+            gate.complete(null);
+            slow.catchUp();
+            assertThat(heard).hasValue(3 * 999);
         }
     }
 
@@ -146,7 +171,7 @@ final class EventCostsTest {
         try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             RemoteQueue<Integer> queue = cluster.connect().queue("queue", Codec.INT).timeout(LONG).replicas(1).open();
             CompletableFuture<Integer> taken = queue.async().take();
-            Await.until(LONG, "it waits at the node without a thread", () -> calls(cluster.node(0)) == 1 && threads("leasehold-await") == 0);
+            Await.until(LONG, "it waits without a thread", () -> calls(cluster.node(0)) == 1 && threads("leasehold-await") == 0);
 
             queue.add(1);
 

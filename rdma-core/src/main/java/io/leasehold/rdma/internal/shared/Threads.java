@@ -58,7 +58,7 @@ public final class Threads {
         return job -> READERS.start(name, job);
     }
 
-    /// For jobs that last as long as a listener of the application.
+    /// For jobs that run a listener of the application, or wait for a node on its behalf.
     public static Starter listener(String name) {
         return job -> LISTENERS.start(name, job);
     }

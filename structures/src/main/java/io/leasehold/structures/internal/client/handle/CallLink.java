@@ -63,7 +63,7 @@ public final class CallLink {
         isChosen = route != null && isChosen(path, route.caller);
     }
 
-    public static @Nullable ResidentCaller callerOf(Memory memory) {
+    static @Nullable ResidentCaller callerOf(Memory memory) {
         return memory instanceof LeasedMemory leased ? leased.caller() : null;
     }
 

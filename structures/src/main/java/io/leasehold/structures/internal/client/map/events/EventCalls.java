@@ -1,7 +1,6 @@
 package io.leasehold.structures.internal.client.map.events;
 
 import io.leasehold.lease.internal.resident.ResidentCaller;
-import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
@@ -9,17 +8,15 @@ import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Waits at a node for the events of an unreplicated map, as [EventSource#parkRead] describes.
+/// Parks a read for the events of an unreplicated map, as [EventSource#parkRead] describes.
 public final class EventCalls {
     /// The node stops logging for readers that stay away for a minute.
     private static final int WAIT_MILLIS = 20_000;
     /// A ping finds a broken stream much sooner.
     private static final Duration TIMEOUT = Duration.ofMillis(2L * WAIT_MILLIS);
-    private static final Duration WORD_WAIT = Duration.ofSeconds(1);
 
     private EventCalls() {
     }
@@ -31,11 +28,5 @@ public final class EventCalls {
         return EventSource.pageOf(caller.park(ResidentCaller.PARKING, StructureCalls.arrayOf(request), false, TIMEOUT, lingerNanos),
                 response -> response[0] != StructureCalls.DONE ? Optional.empty()
                         : Optional.of(Decoder.read(ByteBuffer.wrap(response).position(1), EventPage::decode)));
-    }
-
-    /// For an earlier node, which only tells that the word with the number of the last event has changed.
-    public static CompletableFuture<Optional<EventPage>> awaitWord(HeapMemory memory, long address, Position after) {
-        CompletableFuture<Boolean> change = memory.awaitChange(Map.of(address, after.sequence()), WORD_WAIT);
-        return change == null ? CompletableFuture.completedFuture(Optional.empty()) : EventSource.pageOf(change, _ -> Optional.empty());
     }
 }

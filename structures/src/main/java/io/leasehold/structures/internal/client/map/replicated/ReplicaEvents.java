@@ -8,6 +8,7 @@ import io.leasehold.structures.NearCache;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.events.Invalidator;
+import io.leasehold.structures.internal.client.map.events.SharedReads;
 import io.leasehold.structures.internal.client.map.state.NearEntries;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
@@ -38,6 +39,7 @@ final class ReplicaEvents {
     /// Each of its blocks is `length:i32 key row`.
     private final NearEntries near;
     private final Invalidator invalidator = new Invalidator();
+    private final SharedReads parkedReads = new SharedReads();
 
     ReplicaEvents(ClusterClient client, Place place, String map, NearCache cache, boolean trustsClocks) {
         this.client = client;
@@ -66,6 +68,10 @@ final class ReplicaEvents {
 
     /// See [EventSource#parkRead].
     CompletableFuture<Optional<EventPage>> park(Position after, long lingerNanos) {
+        return parkedReads.join(after, () -> parkAtLeader(after, lingerNanos));
+    }
+
+    private CompletableFuture<Optional<EventPage>> parkAtLeader(Position after, long lingerNanos) {
         Request.Events request = new Request.Events(place.slot(), after.sequence(), true, trustsClocks, true);
         return EventSource.pageOf(client.park(after.since(), place.group(), request, PARK_TIMEOUT, lingerNanos), bytes -> {
             Response response = Response.decode(bytes);

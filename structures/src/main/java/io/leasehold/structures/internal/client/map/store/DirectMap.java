@@ -6,8 +6,8 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.MapOptions;
+import io.leasehold.structures.internal.client.earlier.EarlierEvents;
 import io.leasehold.structures.internal.client.earlier.EarlierNodes;
-import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.handle.PinnedStructure;
@@ -24,6 +24,7 @@ import io.leasehold.structures.internal.client.map.engine.MapWalk;
 import io.leasehold.structures.internal.client.map.engine.ReadReports;
 import io.leasehold.structures.internal.client.map.events.EventCalls;
 import io.leasehold.structures.internal.client.map.events.EventSource;
+import io.leasehold.structures.internal.client.map.events.SharedReads;
 import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
@@ -59,6 +60,7 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     private final JanitorTimer<K, V> janitor;
     private final ReadReports<K, V> reports;
     private final MappedReads.Hits hits;
+    private final SharedReads parkedReads = new SharedReads();
     /// These are made once, so that reads and batches allocate nothing.
     private final BiFunction<MapEngine<K, V>, K, @Nullable V> get = this::read;
     private final BiFunction<MapEngine<K, V>, Changes<K, V>, Changes<K, V>> runBatch = this::run;
@@ -265,10 +267,12 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
 
     /// See [EventSource#parkRead]. The last engine serves even if its attachment is retired, since the read needs only the session.
     CompletableFuture<Optional<EventPage>> parkRead(Position after, long lingerNanos) {
-        MapContext<K, V> context = context();
-        ResidentCaller caller = Objects.requireNonNull(CallLink.callerOf(CallLink.homeOf(context.memory())));
-        return caller.parks() ? EventCalls.park(caller, after, lingerNanos)
-                : EventCalls.awaitWord((HeapMemory) context.memory(), context.root().eventsAddress(), after);
+        return parkedReads.join(after, () -> {
+            MapEngine<K, V> map = handle().engine();
+            ResidentCaller node = Objects.requireNonNull(map.link().node());
+            return node.parks() ? EventCalls.park(node, after, lingerNanos)
+                    : EarlierEvents.awaitWord((HeapMemory) map.context().memory(), map.context().root().eventsAddress(), after);
+        });
     }
 
     /// The statistics of a cache, with this handle's reads so far.
