@@ -120,6 +120,7 @@ public final class ReplicationNode implements DurableNode {
     private final CountDownLatch stopping = new CountDownLatch(1);
     private volatile @Nullable Tables tables;
     private volatile @Nullable Peers peers;
+    private volatile @Nullable ClusterClient memberClient;
     private volatile @Nullable ClusterBootstrap admission;
     private volatile @Nullable Witnesses witnesses;
     private volatile @Nullable LogRevisions revisions;
@@ -206,6 +207,16 @@ public final class ReplicationNode implements DurableNode {
         public boolean areAllCurrent() {
             LogRevisions known = revisions;
             return known != null && known.areAllCurrent();
+        }
+
+        @Override
+        public ClusterClient members() {
+            return Objects.requireNonNull(memberClient);
+        }
+
+        @Override
+        public boolean mayHaveUnreplicated(AccessPolicy.Target target) {
+            return Objects.requireNonNull(tables).mayHaveUnreplicated(target);
         }
 
         @Override
@@ -306,6 +317,7 @@ public final class ReplicationNode implements DurableNode {
                 number -> own.get().companion(members.get(number))), streams, options.clock());
         peers = others;
         ClusterClient client = new ClusterClient(others, TimeLimit.fixed(timeouts.stall()), pacing, random);
+        memberClient = client;
         PeerMonitor neighbours = new PeerMonitor(self, others, clocks, () -> Optional.ofNullable(groups), rooms, expected, promise,
                 new RoomRefresh(reserve.marginBytes(), Budget.OF_PROCESS.heapBytes(), this::receivedBytes), options.clock());
         revisions = neighbours.revisions();

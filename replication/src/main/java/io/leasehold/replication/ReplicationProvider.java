@@ -21,6 +21,7 @@ import io.leasehold.replication.state.ObjectReplicaState;
 import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.replication.stream.IncomingStreams;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
@@ -47,6 +48,8 @@ import org.jspecify.annotations.Nullable;
 /// Serves the calls of clients and of other nodes. Thread-safe.
 final class ReplicationProvider implements CallProvider, StreamHandler, IncomingStreams.Service, DurableIdentity, ReplicaReserve.Source {
     private static final int NAMES_MAX = 256;
+    /// How long a request for a new structure waits for this node's copy of the catalogue.
+    private static final Duration CATALOGUE_WAIT = Duration.ofMillis(100);
 
     private final ReplicaAccessPolicy guard;
     private final ReplicaQuotas quotas;
@@ -94,6 +97,12 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
 
         /// See [PeerRooms#shortage].
         String shortageAt(List<Integer> nodes);
+
+        /// Reaches the members as this node, once it has [#groups].
+        ClusterClient members();
+
+        /// See `Tables.mayHaveUnreplicated`.
+        boolean mayHaveUnreplicated(AccessPolicy.Target target);
 
         Budget budget();
 
@@ -220,6 +229,10 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             return call.mayBlock() ? receive(all, request, raft)
                     : CompletableFuture.completedFuture(raft).thenComposeAsync(one -> receive(all, request, one), raftThreads);
         }
+        if (all != null && request.body() instanceof Request.Vet(Spec spec)) {
+            guard.check(call.principal(), ReplicaAccessPolicy.RAFT, true);
+            return CompletableFuture.supplyAsync(() -> new Response(0, new NodeAnswer.Value(admits(spec) ? 1 : 0)), raftThreads);
+        }
         Proposer proposer = all == null ? null : all.proposer(request.group());
         if (all == null || proposer == null || all.mayBeStale(request.group())) {
             return all != null && all.catalogue().isDisbanded(request.group()) ? destroyed() : now(new NodeAnswer.NotLeader(-1));
@@ -231,7 +244,11 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             return CompletableFuture.completedFuture(proposer.redirect());
         }
         return request.group() == Place.CATALOGUE.group() ? onCatalogue(call, request, proposer, all)
-                : onStructure(call, request, proposer, all.catalogue());
+                : onStructure(call, request, proposer, all, true);
+    }
+
+    private boolean admits(Spec spec) {
+        return (!spec.kind().isObject() || objects.signatures().contains(spec.type())) && !host.mayHaveUnreplicated(spec.target());
     }
 
     private String shortage(String principal, int group, Request.Shortage asked, CatalogueState catalogue) {
@@ -275,12 +292,17 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.
             return CompletableFuture.supplyAsync(() -> names(call.principal(), catalogue, after), raftThreads);
         }
+        if (request.body() instanceof Request.Conduct conduct) {
+            return catalogue.layout().cluster() == 0 ? CompletableFuture.completedFuture(proposer.redirect())
+                    : new NameService(call.principal(), conduct, guard, proposer, all, host.members(), raftThreads)
+                            .serve(create -> isFull(call, create));
+        }
         if (!(request.body() instanceof Request.Propose(Command command) && command.operation() instanceof Operation.OnCatalogue known)) {
             return now(new NodeAnswer.Invalid("the catalogue is no structure"));
         }
         guard.check(call.principal(), known);
         Operation asked = known instanceof Operation.CreateSpread spread ? spread.create() : known;
-        if ((asked instanceof Operation.Create && host.budget().bookkeepingRoom() < 0) || quotas.refuses(call.principal(), asked, 0)) {
+        if (asked instanceof Operation.Create create && isFull(call, create)) {
             return now(new NodeAnswer.Full());
         }
         if (catalogue.layout().cluster() == 0) {
@@ -290,6 +312,10 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         boolean mayDescribe = asked instanceof Operation.Create || (asked instanceof Operation.Find(String name) && !name.isEmpty());
         // Only the log's answer tells the kind, and so the target. The thread that applies the log must not wait for a policy.
         return mayDescribe ? response.thenApplyAsync(one -> requireReadable(call.principal(), one), raftThreads) : response;
+    }
+
+    private boolean isFull(Origin call, Operation.Create create) {
+        return host.budget().bookkeepingRoom() < 0 || quotas.refuses(call.principal(), create, 0);
     }
 
     private Response requireReadable(String principal, Response response) {
@@ -305,9 +331,11 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         return new Response(0, new NodeAnswer.Data(new Encoder().list(page, (out, structure) -> structure.encode(out)).toBytes()));
     }
 
-    private CompletableFuture<Response> onStructure(Origin call, Request request, Proposer proposer, CatalogueState catalogue) {
+    /// @param mayWait whether to wait a moment for a structure that this node has not heard of
+    private CompletableFuture<Response> onStructure(Origin call, Request request, Proposer proposer, Groups all, boolean mayWait) {
+        CatalogueState catalogue = all.catalogue();
         if (request.body() instanceof Request.Names || request.body() instanceof Request.Demands
-                || request.body() instanceof Request.OnLocks) {
+                || request.body() instanceof Request.OnLocks || request.body() instanceof Request.Conduct) {
             return now(new NodeAnswer.Invalid("only the catalogue has names and locks"));
         }
         if (request.body() instanceof Request.Export export) {
@@ -319,22 +347,46 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
             case Request.Events events -> events.slot();
+            case Request.Fetch fetch -> fetch.slot();
+            case Request.Clear clear -> clear.first().slot();
+            case Request.Errand errand -> errand.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
                     Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _, Request.Shortage _,
-                    Request.MemoryShares _, Request.LogRevision _ ->
+                    Request.MemoryShares _, Request.LogRevision _, Request.Conduct _, Request.Vet _ ->
                 throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);
         ReplicaState held = proposer.replica().find(slot);
         Spec spec = held != null ? held.spec() : catalogue.specAt(place);
-        if (spec == null) {
-            // Unless it is destroyed, this node's copy of the catalogue has yet to catch up.
-            return catalogue.isDestroyed(place) ? destroyed() : CompletableFuture.completedFuture(proposer.redirect());
+        if (request.body() instanceof Request.Errand errand) {
+            guard.check(call.principal(), ReplicaAccessPolicy.RAFT, true);
+            if (errand.operation() instanceof Operation.Drop) {
+                return proposer.propose(Command.repeatable(slot, errand.operation()), null, 0);
+            }
+            if (spec != null) {
+                return errand.operation().equals(Operation.Configure.NOTHING) ? proposer.settings(slot, spec)
+                        : now(Response.DECLINED.answer());
+            }
         }
+        if (spec == null) {
+            if (catalogue.isDestroyed(place)) {
+                return destroyed();
+            }
+            // This node's copy of the catalogue has yet to catch up.
+            Proposer names = mayWait ? all.proposer(Place.CATALOGUE.group()) : null;
+            return names == null ? CompletableFuture.completedFuture(proposer.redirect())
+                    : names.await(() -> catalogue.specAt(place) != null, CATALOGUE_WAIT)
+                            .thenComposeAsync(_ -> onStructure(call, request, proposer, all, false), raftThreads);
+        }
+        return onKnown(call, request, proposer, slot, spec);
+    }
+
+    private CompletableFuture<Response> onKnown(Origin call, Request request, Proposer proposer, int slot, Spec spec) {
         if (request.premise().structure() != 0 && request.premise().structure() != spec.fingerprint()) {
             return destroyed();
         }
-        guard.check(call.principal(), spec.target(), request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery());
+        guard.check(call.principal(), spec.target(), request.body() instanceof Request.Clear
+                || (request.body() instanceof Request.Propose(Command one) && !one.operation().isQuery()));
         if (!proposer.replica().history().has(request.premise().since())) {
             return proposer.refute(request.premise().since(), slot, spec);
         }
@@ -354,6 +406,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
             case Request.Propose(Command command) -> command.operation() instanceof Operation.GiveBack
                     ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, call.bytes());
+            case Request.Fetch fetch -> spec.kind() == Spec.Kind.QUEUE || fetch.keys().size() > Operation.BATCH_MAX
+                    ? now(Response.DECLINED.answer()) : proposer.fetch(fetch, spec, raftThreads);
+            case Request.Clear clear -> Clearance.serve(clear, spec, proposer, host.members().pacing(), raftThreads);
             case Request.Await await -> proposer.await(slot, await.forRoom());
             case Request.Events events ->
                 spec.hasEvents() ? proposer.events(events, spec) : now(new NodeAnswer.Invalid("'" + spec.name() + "' has no events"));

@@ -185,18 +185,21 @@ public final class Leasehold implements AutoCloseable {
     /// Begins to open the [RemotePriorityQueue] `name`.
     public <E> ObjectBuilder<RemotePriorityQueue<E>> priorityQueue(String name, Codec<E> elements) {
         return new ObjectBuilder<>(this, ObjectKind.PRIORITY_QUEUE.withKeys(name, elements),
-                store -> new RemotePriorityQueue<>(keyed(store, new PriorityQueueType(), elements, PriorityQueueType.Verb.TOP), elements));
+                store -> new RemotePriorityQueue<>(keyed(store, new PriorityQueueType(), elements, PriorityQueueType.Verb.TOP), elements))
+                .readingSettings(ElementShape.matters(elements));
     }
 
     /// Begins to open the [RemoteGraph] `name`.
     public <V> ObjectBuilder<RemoteGraph<V>> graph(String name, Codec<V> vertices) {
         return new ObjectBuilder<>(this, ObjectKind.GRAPH.withKeys(name, vertices),
-                store -> new RemoteGraph<>(keyed(store, new GraphType(), vertices, GraphType.Verb.SAMPLE), vertices));
+                store -> new RemoteGraph<>(keyed(store, new GraphType(), vertices, GraphType.Verb.SAMPLE), vertices))
+                .readingSettings(ElementShape.matters(vertices));
     }
 
     private <V> ReplicatedObject<KeyedOperation<V>, SortedResult> keyed(Share<ObjectStore> store,
             ObjectType<?, KeyedOperation<V>, SortedResult> type, Codec<?> elements, V sample) {
-        return own(new ReplicatedObject<>(store.after(opened -> ElementShape.require(opened, elements, type, sample)), type));
+        return own(new ReplicatedObject<>(store.afterUnless(told -> ElementShape.isStored(told, elements),
+                opened -> ElementShape.require(opened, elements, type, sample)), type));
     }
 
     /// Begins to open the [RemoteArena] `name`. The client closes it, and so flushes it, unless the caller does so first.
@@ -279,8 +282,8 @@ public final class Leasehold implements AutoCloseable {
     ///         held, pass its entry of [#list] to [#destroy(StructureInfo)]
     /// @throws io.leasehold.lease.LeaseConflictException if it is an unreplicated arena that stays open for 10 s
     public boolean destroy(String name) {
-        return describe(name).filter(found -> found.kind() != StructureInfo.Kind.LOCK).map(found -> findsName(() -> destroy(found)))
-                .orElseGet(() -> destroyUndescribed(name));
+        return opener.destroyAsLastSeen(name) || describe(name).filter(found -> found.kind() != StructureInfo.Kind.LOCK)
+                .map(found -> findsName(() -> destroy(found))).orElseGet(() -> destroyUndescribed(name));
     }
 
     /// In a cluster, [#describe] misses what has lost its root, and does not wait for the one member that the client has named.

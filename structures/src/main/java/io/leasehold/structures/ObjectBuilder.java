@@ -54,6 +54,11 @@ public final class ObjectBuilder<H> {
         return this;
     }
 
+    ObjectBuilder<H> readingSettings(boolean reads) {
+        settings = settings.readingSettings(reads);
+        return this;
+    }
+
     /// See [MapBuilder#mustExist].
     public ObjectBuilder<H> mustExist() {
         opener = client.opener.existingOnly();

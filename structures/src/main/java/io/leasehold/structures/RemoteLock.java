@@ -221,7 +221,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
 
         private Optional<? extends Hold> attempt() {
             if (durable == null) {
-                cluster = ClusterLocks.of(opener.session(), opener.pacing());
+                cluster = ClusterLocks.of(opener);
                 durable = cluster.map(locks -> new LockAcquisition(locks, name, outageLimit, opener.pacing(),
                         left -> attemptUnreplicated(opener, left, Stake::isLeft))).orElse(null);
             }

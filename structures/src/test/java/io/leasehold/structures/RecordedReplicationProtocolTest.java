@@ -121,6 +121,26 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
         assertThat(hex(new Operation.CreateSpread(create, true)::encode)).isEqualTo("09" + hex(create::encode).substring(2) + "01");
     }
 
+    @Test
+    void theRequestsThatStandForSeveralStepsHaveTheRecordedBytes() {
+        Command count = Command.repeatable(3, new Operation.Count());
+        String command = "00".repeat(32) + "00000003" + "12";
+        Map.<Request.Body, String>of(new Request.Conduct(count, true, false, "t"), "20" + command + "01" + "00" + "0000000174",
+                new Request.Vet(SPEC), "21" + hex(SPEC::encode),
+                new Request.Errand(1, new Operation.Drop()), "22" + "00000001" + "10",
+                new Request.Fetch(1, List.of(BYTES)), "23" + "00000001" + "00000001" + "000000020102",
+                new Request.Clear(count, 1, 2), "24" + command + "00000001" + "00000002").forEach((body, hex) -> {
+                    byte[] bytes = new Request(6, 7, body).encode();
+                    assertThat(bytes).asHexString().isEqualTo("01000000000000000600000007" + hex);
+                    assertThat(Request.decode(bytes).encode()).isEqualTo(bytes);
+                });
+        NodeAnswer briefing = new NodeAnswer.Briefing(new NodeAnswer.Listing(LAYOUT, Optional.empty()),
+                List.of(new NodeAnswer.Lead(1, 2, 3)), Optional.of(SPEC));
+        assertThat(hex(briefing::encode)).isEqualTo("19" + hex(LAYOUT::encode) + "00000000" + "00000001" + "00000001" + "00000002"
+                + "0000000000000003" + "00000001" + hex(SPEC::encode));
+        assertThat(Response.decode(new Response(7, briefing).encode()).answer()).isEqualTo(briefing);
+    }
+
     private static String hex(Consumer<Encoder> message) {
         Encoder out = new Encoder();
         message.accept(out);

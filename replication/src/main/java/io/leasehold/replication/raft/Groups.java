@@ -162,6 +162,11 @@ public final class Groups implements AutoCloseable {
         return data.identity().forgotten().contains(group);
     }
 
+    /// The number of this node.
+    public int self() {
+        return data.identity().node();
+    }
+
     public Peers peers() {
         return peers;
     }

@@ -1,6 +1,7 @@
 package io.leasehold.replication.raft;
 
 import com.google.common.collect.Comparators;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.Entry;
@@ -31,7 +32,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -62,6 +65,8 @@ public final class Proposer {
     private static final int RIDERS_BYTES = RatisSettings.ENTRY_BYTES / 2;
     private static final int SHORT_BYTES = 16 << 10;
     private static final long FORGETTING_MICROS = 1_000_000;
+    /// The catalogue's authorities have this part of the usual length, because locks wait for them after a fail-over.
+    private static final int CATALOGUE_AUTHORITY_PART = 4;
 
     private final int group;
     private final RaftServer.Division division;
@@ -81,6 +86,8 @@ public final class Proposer {
     private long namedTerm;
     /// The next authority, which queries do not wait for. Two threads may each ask for one.
     private volatile Future<?> renewal = CompletableFuture.completedFuture(null);
+    /// When [#confirm] has last been called.
+    private volatile long confirmedNanos;
     private volatile boolean isClosed;
 
     /// A request, and the future of its response.
@@ -116,6 +123,7 @@ public final class Proposer {
         gate = new LeaderLease(replica, node.clock());
         time = new LogClock(node.majorityMicros(), replica::timeMicros, node.clock());
         lockExpiry = new LockExpiry(node.clock());
+        confirmedNanos = node.clock().getAsLong();
         thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
     }
 
@@ -215,6 +223,53 @@ public final class Proposer {
         ReplicaState held = replica.find(slot);
         return held == null ? redirect() : new Response(time.micros(),
                 new NodeAnswer.Authority(authority.term(), authority.untilNanos() - node.clock().getAsLong(), held.heap()));
+    }
+
+    /// Responds with a `Value` or a `Listing` once this node's copy of the catalogue has all changes that were acknowledged before. While
+    /// lookups follow each other closely, an authority proves that, and they log nothing themselves.
+    public CompletableFuture<Response> confirm(boolean trustsClocks) {
+        int millis = Math.ceilDiv(node.timeouts().authorityMillis(), CATALOGUE_AUTHORITY_PART);
+        LeaderLease.Authority known = gate.authority();
+        long nowNanos = node.clock().getAsLong();
+        boolean isBusy = nowNanos - confirmedNanos < TimeUnit.MILLISECONDS.toNanos(millis);
+        confirmedNanos = nowNanos;
+        if (trustsClocks && known != null && known.untilNanos() - nowNanos > 0) {
+            if (!known.isMostlyLeft(nowNanos) && renewal.isDone()) {
+                renewal = enqueue(0, null, new Entry.Authorise(millis), 0, false);
+            }
+            return CompletableFuture.completedFuture(new Response(replica.timeMicros(), new NodeAnswer.Value(0)));
+        }
+        // A member of 0.2.0 knows only authorities of the usual length.
+        return enqueue(0, null, trustsClocks && isBusy && isUpgraded() ? new Entry.Authorise(millis)
+                : new Entry.Run(Command.repeatable(0, new Operation.Find(""))), 0, false);
+    }
+
+    /// What this node knows of the group's leader, if it knows of one.
+    public Optional<NodeAnswer.Lead> lead() {
+        int leader = Names.node(role.getLeaderId());
+        // No entry has a time before 1.
+        return leader < 0 ? Optional.empty() : Optional.of(new NodeAnswer.Lead(group, leader, Math.max(1, replica.timeMicros())));
+    }
+
+    /// Reads rows of this node's copy of a structure.
+    ///
+    /// @param reader runs the read, which may wait for the applier
+    public CompletableFuture<Response> fetch(Request.Fetch asked, Spec spec, Executor reader) {
+        CompletableFuture<Response> read = read(asked.slot(), spec, true, held -> CompletableFuture.supplyAsync(() -> rowsOf(held, asked),
+                reader), () -> CompletableFuture.completedFuture(Response.DECLINED.answer()));
+        CompletableFuture<Response> response = read.thenApply(one -> one.answer() instanceof NodeAnswer.Invalid ? Response.DECLINED : one);
+        CompletableFuture<Response> _ = response.whenComplete((_, _) -> read.cancel(false));
+        return response;
+    }
+
+    private NodeAnswer rowsOf(ReplicaState held, Request.Fetch asked) {
+        try {
+            return held.fetch(asked.keys()).<NodeAnswer>map(rows -> new NodeAnswer.Data(
+                    new Encoder().i64(time.micros()).list(rows, Encoder::bytes).toBytes())).orElse(Response.DECLINED.answer());
+        } catch (LeaseException | IllegalStateException _) {
+            // The structure has been dropped meanwhile, or its replica closes.
+            return Response.DECLINED.answer();
+        }
     }
 
     /// Runs a query on this node's copy of an object.

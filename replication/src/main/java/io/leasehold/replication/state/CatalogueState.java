@@ -102,6 +102,11 @@ public final class CatalogueState extends GroupContents {
         return byPlace.get(place);
     }
 
+    /// The structure of a name. The [#layout] may lack its places for a moment.
+    public Optional<Structure> find(String name) {
+        return Optional.ofNullable(byName.get(name));
+    }
+
     /// The structures whose names come after `name`, in order.
     public Stream<Structure> after(String name) {
         return byName.tailMap(name, false).values().stream();

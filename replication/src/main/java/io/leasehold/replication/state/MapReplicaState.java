@@ -4,6 +4,8 @@ import com.google.common.primitives.Longs;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.client.map.change.ScannedEntry;
+import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
 import io.leasehold.structures.internal.node.cache.EventLog;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.EventPage;
@@ -169,6 +171,11 @@ public final class MapReplicaState extends TableReplicaState {
         super.flush();
         log.publish();
         expiryCharge.set(expiryBytes);
+    }
+
+    /// The next keys and rows of a scan; none at its end.
+    public List<ScannedEntry<byte[], byte[]>> next(ReplicaTable.Scan scan) {
+        return scan.next(rows.reader());
     }
 
     /// The number of the last event.

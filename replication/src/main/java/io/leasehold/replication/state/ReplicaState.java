@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Holds one replica's state of one structure in a group. Only the applier changes it, and other threads may use the public methods.
@@ -33,6 +34,11 @@ public abstract sealed class ReplicaState permits TableReplicaState, ObjectRepli
 
     /// The name of the heap that clients read; empty if there is none.
     public abstract String heap();
+
+    /// The rows of some keys as a client would read them from the heap, where an absent one is empty; nothing if it cannot tell them.
+    public Optional<List<byte[]>> fetch(List<byte[]> keys) {
+        return Optional.empty();
+    }
 
     /// Whether a blocked caller should try again.
     public boolean isReady(boolean forRoom) {

@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
 import io.leasehold.structures.internal.node.map.ResidentRows;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -236,6 +237,28 @@ final class Rows {
         tables.run(() -> table.setAll(keys, rows));
         touched.clear();
         touchedBytes = 0;
+    }
+
+    /// Reads short rows from the table on any thread. An absent one is empty.
+    ///
+    /// @return empty if they are too long for one answer, or the resident engine cannot read them
+    Optional<List<byte[]>> fetch(List<byte[]> keys) {
+        ResidentRows resident = table.scanner();
+        List<byte[]> rows = new ArrayList<>(keys.size());
+        long bytes = 0;
+        for (byte[] key : keys) {
+            if (bytes > Operation.BATCH_BYTES || !resident.tryGet(key)) {
+                return Optional.empty();
+            }
+            rows.add(Objects.requireNonNullElse(resident.found(), ABSENT));
+            bytes += rows.getLast().length;
+        }
+        return Optional.of(rows);
+    }
+
+    /// The table, which any thread may read.
+    ReplicaTable reader() {
+        return table.reader();
     }
 
     /// The rows as they are now, for a snapshot.

@@ -1,5 +1,7 @@
 package io.leasehold.replication.state;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Holds a structure whose rows lie in the node's memory, where clients read them one-sidedly.
@@ -14,6 +16,11 @@ abstract sealed class TableReplicaState extends ReplicaState permits MapReplicaS
     @Override
     public String heap() {
         return rows.heap();
+    }
+
+    @Override
+    public Optional<List<byte[]>> fetch(List<byte[]> keys) {
+        return rows.fetch(keys);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -102,6 +103,23 @@ public final class Tables {
         int slash = heap.indexOf('/', ReplicaTable.HEAP_PREFIX.length());
         boolean isMemory = slash >= 0 && heap.substring(0, slash).endsWith("." + AccessPolicy.Kind.NAMED);
         return new AccessPolicy.Target(isMemory ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, heap.substring(slash + 1));
+    }
+
+    /// Whether this node has an unreplicated structure of that name, or a catalogue entry for one, or cannot tell.
+    public boolean mayHaveUnreplicated(AccessPolicy.Target target) {
+        return mayHave(target) || mayHave(new AccessPolicy.Target(AccessPolicy.Kind.NAMED, ReservedNames.entryOf(target)));
+    }
+
+    private boolean mayHave(AccessPolicy.Target target) {
+        try {
+            Session now = session.successor(Duration.ZERO);
+            Object _ = target.kind() == AccessPolicy.Kind.HEAP ? now.openHeap(target.name()) : now.open(target.name());
+            return true;
+        } catch (NoSuchNameException _) {
+            return false;
+        } catch (LeaseException | IllegalArgumentException | IllegalStateException _) {
+            return true;
+        }
     }
 
     TableWriter create(String heap, int seed) {

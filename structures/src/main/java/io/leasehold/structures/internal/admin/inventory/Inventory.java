@@ -139,12 +139,12 @@ public final class Inventory {
     }
 
     private Stream<Found> replicatedLocks() {
-        return ClusterLocks.of(opener.session(), opener.pacing()).stream()
+        return ClusterLocks.of(opener).stream()
                 .flatMap(locks -> locks.list().stream().map(name -> of(locks, name)));
     }
 
     private Optional<Found> replicatedLock(String name) {
-        return ClusterLocks.of(opener.session(), opener.pacing()).filter(locks -> locks.has(name)).map(locks -> of(locks, name));
+        return ClusterLocks.of(opener).filter(locks -> locks.has(name)).map(locks -> of(locks, name));
     }
 
     private static Found of(ClusterLocks locks, String name) {

@@ -64,10 +64,8 @@ public final class ReplicatedBytes implements Share.Store {
             // A one-sided read of several pages could see half of a write.
             return throughLog.apply(client.begin("reading " + what));
         }
-        return reader.read(table -> {
-            byte[] row = table.get(Longs.toByteArray(offset / Row.PAGE_BYTES));
-            return row == null ? new byte[length] : Row.value(row).asSlice(within, length).toArray(ValueLayout.JAVA_BYTE);
-        }, throughLog);
+        return reader.readRow(Longs.toByteArray(offset / Row.PAGE_BYTES),
+                row -> row == null ? new byte[length] : Row.value(row).asSlice(within, length).toArray(ValueLayout.JAVA_BYTE), throughLog);
     }
 
     public long readWord(long offset) {

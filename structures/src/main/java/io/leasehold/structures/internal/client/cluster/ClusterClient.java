@@ -1,11 +1,13 @@
 package io.leasehold.structures.internal.client.cluster;
 
+import com.google.common.base.Suppliers;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -26,14 +28,18 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +54,13 @@ public final class ClusterClient {
     private static final int LANES_MAX = 1024;
     /// A group forgets a lane after twice as long.
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+    /// A client that knows no leader of the catalogue asks so many members at once.
+    private static final int ASKED_MAX = 7;
+    /// A lookup that relies on earlier knowledge takes at most this part of its timeout.
+    private static final int TENTATIVE_PART = 3;
+    /// A leader works on one request to clear a map for this part of the timeout.
+    private static final int CLEARING_PART = 4;
+    private static final int CATALOGUE = Place.CATALOGUE.group();
     private static final Duration AWAIT_TIMEOUT = Duration.ofMillis(2500);
     /// What follows a watch may block, so it must not run on the thread that reads the responses.
     private static final Threads.Starter WATCH_ENDS = Threads.waiter("leasehold-await");
@@ -60,8 +73,9 @@ public final class ClusterClient {
     private final RandomGenerator random;
     private final @Nullable Binding binding;
     private final Semaphore lanesLeft = new Semaphore(LANES_MAX);
-    private final Deque<Lane> idle = new ConcurrentLinkedDeque<>();
-    private final Map<Integer, Contact> contacts = new ConcurrentHashMap<>();
+    // The clients that are derived from one another share these two.
+    private final Deque<Lane> idle;
+    private final Map<Integer, Contact> contacts;
     private volatile boolean isClosed;
     /// Whether the leader has not responded to a watch, nor to anything since.
     private volatile boolean hasLostWatch;
@@ -80,9 +94,14 @@ public final class ClusterClient {
     private static final class Lane {
         final UUID id;
         long sequence;
+        long seenMicros;
 
         Lane(UUID id) {
             this.id = id;
+        }
+
+        Command command(Place place, Operation operation) {
+            return new Command(id, sequence, seenMicros, place.slot(), operation);
         }
     }
 
@@ -92,15 +111,23 @@ public final class ClusterClient {
 
     /// @param random must differ between clients, since it names their lanes
     public ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random) {
-        this(peers, timeout, pacing, random, null);
-    }
-
-    private ClusterClient(Peers peers, TimeLimit timeout, Pacing pacing, RandomGenerator random, @Nullable Binding binding) {
         this.peers = peers;
-        this.binding = binding;
         this.timeout = timeout;
         this.pacing = pacing;
         this.random = random;
+        binding = null;
+        idle = new ConcurrentLinkedDeque<>();
+        contacts = new ConcurrentHashMap<>();
+    }
+
+    private ClusterClient(ClusterClient origin, TimeLimit timeout, @Nullable Binding binding) {
+        this.timeout = timeout;
+        this.binding = binding;
+        peers = origin.peers;
+        pacing = origin.pacing;
+        random = origin.random;
+        idle = origin.idle;
+        contacts = origin.contacts;
     }
 
     /// A client of the cluster that a program's session leads to.
@@ -110,7 +137,12 @@ public final class ClusterClient {
 
     /// A client for the handle of a structure that this one has found. Its requests reach no other structure, and tell their positions.
     public ClusterClient boundTo(Structure structure) {
-        return new ClusterClient(peers, timeout, pacing, random, new Binding(structure, this));
+        return new ClusterClient(this, timeout, new Binding(structure, this));
+    }
+
+    /// A client that shares all that this one knows and learns.
+    ClusterClient with(TimeLimit limit) {
+        return new ClusterClient(this, limit, null);
     }
 
     public Peers peers() {
@@ -154,6 +186,118 @@ public final class ClusterClient {
         return listing;
     }
 
+    /// Whether its last request to the catalogue has reached a leader, in the cluster that the session is bound to.
+    public boolean knowsLeader() {
+        return contact(CATALOGUE).leader >= 0 && !peers.isSuperseded();
+    }
+
+    /// Whether it knows enough of the catalogue to send a change without a query before.
+    public boolean isInTouch() {
+        return knowsLeader() && !isIdle(CATALOGUE);
+    }
+
+    /// Looks a name up, without an entry in the log if the leader can do that.
+    public NodeAnswer.Briefing lookUp(Request.Conduct lookup, RetryDeadline deadline) {
+        Layout before = peers.layout();
+        return finish(lookup, ask(CATALOGUE, lookup, deadline).response(), before, deadline);
+    }
+
+    /// As [#lookUp], but it is empty unless the members that this client knows lead to a leader at once.
+    public Optional<NodeAnswer.Briefing> tryLookUp(Request.Conduct lookup, RetryDeadline deadline) {
+        if (peers.isSuperseded()) {
+            return Optional.empty();
+        }
+        Layout before = peers.layout();
+        Request request = new Request(peers.cluster(), CATALOGUE, lookup);
+        Duration limit = Duration.ofNanos(Math.clamp(deadline.remainingNanos() / TENTATIVE_PART, 1, ATTEMPT_NANOS));
+        int leader = contact(CATALOGUE).leader;
+        Optional<Reply> reply;
+        try {
+            reply = leader < 0 ? peers.askAll(peers.holders(CATALOGUE).stream().limit(ASKED_MAX).toList(), request, limit)
+                    : Optional.of(new Reply(leader, peers.call(leader, request.encode(), limit)));
+        } catch (NodeUnavailableException | OutcomeUnknownException _) {
+            return Optional.empty();
+        }
+        return reply.filter(one -> !one.response.isRedirection()).map(one -> {
+            note(CATALOGUE, one.node, one.response.timeMicros());
+            return finish(lookup, one.response, before, deadline);
+        });
+    }
+
+    private NodeAnswer.Briefing finish(Request.Conduct lookup, Response response, Layout before, RetryDeadline deadline) {
+        return response.isDeclined()
+                ? new NodeAnswer.Briefing(onCatalogue((Operation.Find) lookup.command().operation(), deadline), List.of(), Optional.empty())
+                : learn(expect(response.answer(), NodeAnswer.Briefing.class, deadline), before);
+    }
+
+    private NodeAnswer.Briefing learn(NodeAnswer.Briefing briefing, Layout before) {
+        peers.confirm(briefing.listing().layout(), before);
+        briefing.leads().forEach(lead -> note(lead.group(), lead.leader(), lead.timeMicros()));
+        return briefing;
+    }
+
+    /// Has the leader create or destroy a structure as [Request.Conduct] says. The client must be [in touch][#isInTouch].
+    ///
+    /// @param checks those of the leader, for a change that is in doubt when a leader declines it
+    /// @return a `Briefing` or a `Listing`; empty if it has had no effect, and the caller has to take the single steps
+    public Optional<NodeAnswer> conduct(Operation.OnCatalogue change, Function<Command, Request.Conduct> request, Runnable checks,
+            RetryDeadline deadline) {
+        Layout before = peers.layout();
+        LeaderSearch search = search(CATALOGUE, true, deadline).tentative();
+        Response response = onLane(deadline, lane -> {
+            Response first = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, change, command -> () -> request.apply(command));
+            if (!first.isDeclined() || !search.isInDoubt()) {
+                return first;
+            }
+            try {
+                checks.run();
+            } catch (IllegalArgumentException | LeaseException e) {
+                throw search.inDoubt("it cannot be repeated: " + e.getMessage(), e);
+            }
+            Response plain = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, change, ClusterClient::proposing);
+            if (plain.isDeclined()) {
+                throw search.inDoubt("the leader has refused the retry", null);
+            }
+            return plain;
+        });
+        if (response.isDeclined()) {
+            return Optional.empty();
+        }
+        if (response.answer() instanceof NodeAnswer.Briefing briefing) {
+            return Optional.of(learn(briefing, before));
+        }
+        NodeAnswer.Listing listing = expect(response.answer(), NodeAnswer.Listing.class, deadline);
+        peers.confirm(listing.layout(), before);
+        return Optional.of(listing);
+    }
+
+    /// Has the leader remove entries as [Request.Clear] says. Once this has returned, no attempt removes anything any more.
+    ///
+    /// @return the position at which to go on; empty if it has removed nothing, and the caller has to remove the rest itself
+    public OptionalInt clear(Place place, int position, RetryDeadline deadline) {
+        Operation first = new Operation.Count();
+        int millis = (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toMillis(deadline.timeoutNanos()) / CLEARING_PART);
+        refreshIfIdle(place, deadline);
+        LeaderSearch search = search(place.group(), true, deadline);
+        Response response = onLane(deadline, lane -> {
+            // Attempts may find different keys, so each has sequence numbers of its own.
+            Response last = runOnce(lane, search, LogPosition.NONE, place, first, _ -> () -> {
+                Request.Clear attempt = new Request.Clear(lane.command(place, first), position, millis);
+                lane.sequence += Request.Clear.COMMANDS_MAX;
+                return attempt;
+            });
+            if (!last.isDeclined() || !search.isInDoubt()) {
+                return last;
+            }
+            // Any command of the lane stops the earlier attempts.
+            Response counted = runOnce(lane, search, LogPosition.NONE, place, first, ClusterClient::proposing);
+            return counted.answer() instanceof NodeAnswer.Value ? new Response(counted.timeMicros(), new NodeAnswer.Value(position))
+                    : counted;
+        });
+        return response.isDeclined() ? OptionalInt.empty()
+                : OptionalInt.of((int) expect(response.answer(), NodeAnswer.Value.class, deadline).value());
+    }
+
     /// Runs an operation.
     ///
     /// @throws OutcomeUnknownException if no leader has responded in time, and one may have logged it
@@ -169,6 +313,12 @@ public final class ClusterClient {
         if (operation.isQuery()) {
             return askSince(since, place.group(), new Request.Propose(Command.repeatable(place.slot(), operation)), deadline).response();
         }
+        refreshIfIdle(place, deadline);
+        return onLane(deadline,
+                lane -> runOnce(lane, search(place.group(), true, deadline), since, place, operation, ClusterClient::proposing));
+    }
+
+    private void refreshIfIdle(Place place, RetryDeadline deadline) {
         if (hasLostWatch || isIdle(place.group())) {
             // A query goes first, for two reasons. After a lost watch, a command to a silent leader would end in doubt, whereas a query
             // just fails. And without a recent time of the log, the group could not tell a new command from the retry of a forgotten one.
@@ -176,12 +326,16 @@ public final class ClusterClient {
             Response _ = runSince(LogPosition.NONE, place, query, deadline);
             hasLostWatch = false;
         }
+    }
+
+    private Response onLane(RetryDeadline deadline, Function<Lane, Response> work) {
         if (!lanesLeft.tryAcquire() && !Uninterruptibles.tryAcquireUninterruptibly(lanesLeft, deadline.remaining())) {
             throw deadline.unavailable("it has waited for the handle's other operations", null);
         }
         Lane lane = Objects.requireNonNullElseGet(idle.pollFirst(), () -> new Lane(new UUID(random.nextLong(), random.nextLong())));
         try {
-            return runOnce(lane, since, place, operation, deadline);
+            lane.sequence++;
+            return work.apply(lane);
         } finally {
             idle.addFirst(lane);
             lanesLeft.release();
@@ -193,12 +347,19 @@ public final class ClusterClient {
         return last.timeMicros == 0 || pacing.clock().getAsLong() - last.heardNanos > IDLE_NANOS;
     }
 
-    private Response runOnce(Lane lane, LogPosition since, Place place, Operation operation, RetryDeadline deadline) {
-        lane.sequence++;
-        LeaderSearch search = search(place.group(), true, deadline);
+    private static Supplier<Request.Body> proposing(Command command) {
+        return Suppliers.ofInstance(new Request.Propose(command));
+    }
+
+    /// @param attempts makes the requests that carry a command
+    private Response runOnce(Lane lane, LeaderSearch search, LogPosition since, Place place, Operation operation,
+            Function<Command, Supplier<Request.Body>> attempts) {
         while (true) {
-            Command command = new Command(lane.id, lane.sequence, contact(place.group()).timeMicros, place.slot(), operation);
-            Response response = send(place.group(), search, new Request.Propose(command), since).response();
+            if (!search.isInDoubt()) {
+                // A retry must not state a time that the client has seen after its command may have run.
+                lane.seenMicros = contact(place.group()).timeMicros;
+            }
+            Response response = send(place.group(), search, attempts.apply(lane.command(place, operation)), since).response();
             NodeAnswer answer = response.answer();
             // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
             if (search.isInDoubt() && response.timeMicros() == 0
@@ -233,12 +394,12 @@ public final class ClusterClient {
 
     /// As [#ask], on the condition of [#runSince].
     public Reply askSince(LogPosition since, int group, Request.Body body, RetryDeadline deadline) {
-        return send(group, search(group, false, deadline), body, since);
+        return send(group, search(group, false, deadline), () -> body, since);
     }
 
     /// As [#ask], for a request that changes something and may run twice. It fails as [#run] does.
     public Reply tell(int group, Request.Body body, RetryDeadline deadline) {
-        return send(group, search(group, true, deadline), body, LogPosition.NONE);
+        return send(group, search(group, true, deadline), () -> body, LogPosition.NONE);
     }
 
     private Contact contact(int group) {
@@ -249,21 +410,24 @@ public final class ClusterClient {
         return new LeaderSearch(peers, group, contact(group).leader, changes, binding, deadline);
     }
 
-    private Reply send(int group, LeaderSearch search, Request.Body body, LogPosition since) {
+    private Reply send(int group, LeaderSearch search, Supplier<Request.Body> attempts, LogPosition since) {
         try {
-            Response response = search.send(body, since);
-            // An earlier time is always safe, and a later one may be from before a restore.
-            Contact last = contact(group);
-            boolean tellsTime = response.timeMicros() != 0 && (response.timeMicros() != last.timeMicros || isIdle(group));
-            if (tellsTime || last.leader != search.node()) {
-                contacts.put(group, tellsTime ? new Contact(search.node(), response.timeMicros(), pacing.clock().getAsLong())
-                        : last.with(search.node()));
-            }
+            Response response = search.send(attempts, since);
+            note(group, search.node(), response.timeMicros());
             return new Reply(search.node(), response);
         } catch (LeaseException e) {
             // Otherwise callers with short timeouts would spend all of them on a silent node, again and again.
             contacts.put(group, contact(group).with(-1));
             throw e;
+        }
+    }
+
+    private void note(int group, int leader, long timeMicros) {
+        // An earlier time is always safe, and a later one may be from before a restore.
+        Contact last = contact(group);
+        boolean tellsTime = timeMicros != 0 && (timeMicros != last.timeMicros || isIdle(group));
+        if (tellsTime || last.leader != leader) {
+            contacts.put(group, tellsTime ? new Contact(leader, timeMicros, pacing.clock().getAsLong()) : last.with(leader));
         }
     }
 

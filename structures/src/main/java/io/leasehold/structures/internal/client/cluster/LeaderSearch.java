@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -61,6 +62,7 @@ final class LeaderSearch {
     /// The leader according to the last node that has redirected the request.
     private int namedLeader = -1;
     private boolean isInDoubt;
+    private boolean isTentative;
     /// Why a leader has suspended the object, if one has. It explains a timeout better than the failure of another node does.
     private @Nullable String suspension;
     private Future<Boolean> isGone = CompletableFuture.completedFuture(false);
@@ -88,10 +90,23 @@ final class LeaderSearch {
         return isInDoubt;
     }
 
+    /// Has the search [decline][Response#isDeclined] a request that has had no effect, instead of waiting for a leader.
+    LeaderSearch tentative() {
+        isTentative = true;
+        return this;
+    }
+
     /// Sends the request until a leader responds.
     ///
     /// @param since see [Premise]
     Response send(Request.Body body, LogPosition since) {
+        return send(() -> body, since);
+    }
+
+    /// As [#send(Request.Body, LogPosition)], for a request that may differ from one attempt to the next.
+    @SuppressWarnings("ReferenceEquality") // A long request that is the same must not be compared or encoded again.
+    Response send(Supplier<Request.Body> attempts, LogPosition since) {
+        Request.Body body = attempts.get();
         Premise premise = binding == null ? Premise.NONE : binding.premise(since);
         long cluster = peers.cluster();
         byte[] request = new Request(cluster, group, body, premise).encode();
@@ -141,7 +156,15 @@ final class LeaderSearch {
             }
             Stake.lower(wasRaised || isInDoubt);
             tried.add(node);
+            if (isTentative && !isInDoubt && (hint < 0 || tried.contains(hint))) {
+                return Response.DECLINED;
+            }
             node = next(hint);
+            Request.Body following = attempts.get();
+            if (following != body) {
+                body = following;
+                request = new Request(cluster, group, body, premise).encode();
+            }
         }
         return new Response(0, NodeAnswer.Missing.GONE);
     }

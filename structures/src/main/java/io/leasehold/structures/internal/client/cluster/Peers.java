@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -192,6 +193,11 @@ public final class Peers {
                 .toList();
     }
 
+    /// Whether each of the seeds is a member.
+    public boolean areAllMembers() {
+        return layout().holders(Place.CATALOGUE.group()).containsAll(seeds.nodes.get());
+    }
+
     /// Asks all known nodes for a newer layout, in the background, since those that have left may be silent.
     void refresh() {
         Set<Integer> former = formerMembers().keySet();
@@ -332,6 +338,27 @@ public final class Peers {
             failures.put(node, e);
             return Optional.empty();
         }
+    }
+
+    /// Sends a request that changes nothing to several nodes at once, and returns the first response that is no redirection.
+    ///
+    /// @return empty if none comes within about `timeout`
+    Optional<ClusterClient.Reply> askAll(List<Integer> nodes, Request request, Duration timeout) {
+        CompletableFuture<Optional<ClusterClient.Reply>> first = new CompletableFuture<>();
+        AtomicInteger left = new AtomicInteger(nodes.size());
+        nodes.forEach(node -> Threads.upkeep("leasehold-peers").start(() -> {
+            try {
+                ask(node, request, timeout).filter(response -> !response.isRedirection())
+                        .ifPresent(response -> first.complete(Optional.of(new ClusterClient.Reply(node, response))));
+            } catch (IllegalStateException _) {
+                // The program has closed its session, as the caller's next step finds.
+            } finally {
+                if (left.decrementAndGet() == 0) {
+                    first.complete(Optional.empty());
+                }
+            }
+        }));
+        return nodes.isEmpty() ? Optional.empty() : first.join();
     }
 
     /// The last response of a node to [#describe], if it is of this cluster.

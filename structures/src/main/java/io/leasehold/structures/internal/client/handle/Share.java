@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.handle;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.MapMaker;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,7 +10,9 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Represents one handle's share in a store, which has the leases and caches. The last handle to close closes the store. Thread-safe.
 ///
@@ -19,6 +22,8 @@ public final class Share<S extends Share.Store> {
     private final String name;
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
+    /// Only the thread that opens the handle uses it.
+    private @Nullable Spec settings;
 
     /// What a handle works through.
     public interface Store {
@@ -93,6 +98,21 @@ public final class Share<S extends Share.Store> {
     public void unwatchClose(Runnable watcher) {
         watchers.remove(watcher);
         shared.watchers.remove(watcher);
+    }
+
+    /// Returns this share, which notes the settings that its replicated structure has had while it was opened, if those were read.
+    public Share<S> with(@Nullable Spec told) {
+        settings = told;
+        return this;
+    }
+
+    /// As [#after], for a step that has nothing to do if [the settings][#with] are known to fit.
+    public Share<S> afterUnless(Predicate<Spec> fit, Consumer<S> step) {
+        return after(store -> {
+            if (settings == null || !fit.test(settings)) {
+                step.accept(store);
+            }
+        });
     }
 
     public void close() {

@@ -10,8 +10,10 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Workers;
+import io.leasehold.structures.internal.client.cluster.Acquaintance;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
@@ -42,6 +44,7 @@ public final class ClusterLocks {
     private static final ConcurrentMap<Session, ClusterLocks> OF_SESSION = new MapMaker().weakKeys().weakValues().makeMap();
 
     private final Session session;
+    private final Acquaintance acquaintance;
     private final Pacing pacing;
     private final Semaphore places = new Semaphore(WAITERS_MAX, true);
     private final AtomicBoolean hasWarned = new AtomicBoolean();
@@ -51,16 +54,20 @@ public final class ClusterLocks {
     /// A cluster that has granted a replicated lock never returns to unreplicated ones.
     private volatile boolean hasGranted;
 
-    private ClusterLocks(Session session, Pacing pacing) {
-        this.session = session;
-        this.pacing = pacing;
-        client = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
+    private ClusterLocks(Opener opener) {
+        session = opener.session();
+        acquaintance = opener.acquaintance();
+        pacing = opener.pacing();
+        ClusterClient shared = acquaintance.client(TimeLimit.DEFAULT);
+        // A search that has failed leaves no leader behind, so what is out of date misleads only one instance.
+        client = shared.knowsLeader() ? shared : acquaintance.startOver(TimeLimit.DEFAULT);
+        hasGranted = acquaintance.hasHadLock();
     }
 
     /// Returns nothing unless the session's nodes are durable.
-    public static Optional<ClusterLocks> of(Session session, Pacing pacing) {
-        return Optional.of(session).filter(Session::isDurable)
-                .map(durable -> OF_SESSION.computeIfAbsent(durable, _ -> new ClusterLocks(durable, pacing)));
+    public static Optional<ClusterLocks> of(Opener opener) {
+        return Optional.of(opener.session()).filter(Session::isDurable)
+                .map(durable -> OF_SESSION.computeIfAbsent(durable, _ -> new ClusterLocks(opener)));
     }
 
     private RetryDeadline begin(String what) {
@@ -106,7 +113,7 @@ public final class ClusterLocks {
     /// Forgets the known members if the session's own addresses lead to a leader, and returns whether they do. A program cannot reopen a
     /// client's shared lock, so the lock itself must find a cluster whose members were all replaced.
     boolean startOver(TimeLimit limit) {
-        ClusterClient fresh = ClusterClient.of(session, TimeLimit.DEFAULT, pacing);
+        ClusterClient fresh = acquaintance.startOver(TimeLimit.DEFAULT);
         try {
             boolean _ = probe(fresh, TimeLimit.fixed(Comparators.min(WAIT, limit.length())).start(pacing, "finding the cluster"));
         } catch (NodeUnavailableException _) {
@@ -127,6 +134,7 @@ public final class ClusterLocks {
         NodeAnswer.Lock answer = ClusterClient.expect(reply.response().answer(), NodeAnswer.Lock.class, deadline);
         if (answer.token() != 0) {
             hasGranted = true;
+            acquaintance.noteLock();
         }
         if (answer.layoutVersion() > asker.peers().layout().version()) {
             asker.peers().describe(reply.node(), WAIT).ifPresent(status -> asker.peers().adopt(status.layout()));

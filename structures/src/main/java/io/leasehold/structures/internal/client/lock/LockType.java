@@ -27,7 +27,7 @@ public record LockType(String name) implements StructureType {
 
     @Override
     public void destroy(Opener opener, String lock) {
-        boolean isReplicated = ClusterLocks.of(opener.session(), opener.pacing()).map(locks -> locks.destroy(lock)).orElse(false);
+        boolean isReplicated = ClusterLocks.of(opener).map(locks -> locks.destroy(lock)).orElse(false);
         try {
             // Beside replicated locks, an unreplicated one is left over from 0.2.0, and not worth waiting for its node.
             opener.destroying(lock, isReplicated ? TimeLimit.fixed(Duration.ZERO) : TimeLimit.DEFAULT,

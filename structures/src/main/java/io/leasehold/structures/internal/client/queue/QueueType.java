@@ -45,10 +45,10 @@ public record QueueType(String name, Root root) implements HeapType {
             return engine;
         };
         Description wanted = describe(queue, QueueShape.of(options, codec));
-        return opener.<QueueStore<E>>open(wanted, settings.with(QueueRoot.limitOf(options)), List.of(codec, options, path, stated),
-                (client, found) -> new ReplicatedQueue<>(client, found, codec, options, stated),
+        return opener.<QueueStore<E>>open(wanted, settings.with(QueueRoot.limitOf(options)).readingSettings(stated.mayChange()),
+                List.of(codec, options, path, stated), (client, found) -> new ReplicatedQueue<>(client, found, codec, options, stated),
                 new Heaps.Use<>(options.protection(), _ -> newRootBytes(), engines, calls -> new DirectQueue<>(calls, options.timeout())))
-                .after(store -> {
+                .afterUnless(told -> told.with(ReplicatedQueue.changeTo(stated)).equals(told), store -> {
                     // A store that other handles share may have been opened before a change.
                     if (stated.mayChange() && last.get() == null) {
                         store.configure(queue, stated);

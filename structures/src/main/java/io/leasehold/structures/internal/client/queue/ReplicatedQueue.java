@@ -78,7 +78,11 @@ public final class ReplicatedQueue<E> implements QueueStore<E> {
 
     @Override
     public void configure(String name, QueueShape.Wanted wanted) {
-        Spec _ = settings.change(new Operation.Configure(wanted.capacity(), TimeUnit.NANOSECONDS.toMicros(wanted.visibilityNanos()), 0));
+        Spec _ = settings.change(changeTo(wanted));
+    }
+
+    static Operation.Configure changeTo(QueueShape.Wanted wanted) {
+        return new Operation.Configure(wanted.capacity(), TimeUnit.NANOSECONDS.toMicros(wanted.visibilityNanos()), 0);
     }
 
     @Override

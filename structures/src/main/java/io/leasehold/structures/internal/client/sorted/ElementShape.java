@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.EvolvingCodec;
 import java.util.Arrays;
@@ -21,6 +22,16 @@ public final class ElementShape {
     private static final int SAMPLE_ELEMENTS = 64;
 
     private ElementShape() {
+    }
+
+    /// Whether elements with this codec have a shape.
+    public static boolean matters(Codec<?> codec) {
+        return codec instanceof EvolvingCodec;
+    }
+
+    /// Whether a structure with these settings has stored the codec's shape.
+    public static boolean isStored(Spec settings, Codec<?> codec) {
+        return codec instanceof EvolvingCodec evolving && settings.capacity() != 0 && settings.capacity() == evolving.shapeDigest();
     }
 
     /// Throws [IllegalArgumentException] if the structure has had another shape, and otherwise has it store this one.

@@ -29,6 +29,11 @@ public record ObjectKind(String name, String typeName) implements StructureType 
     }
 
     @Override
+    public String libraryType() {
+        return typeName;
+    }
+
+    @Override
     public Optional<Description> recognise(Spec spec) {
         return StructureType.super.recognise(spec).filter(found -> found.codecs().getFirst().equals(typeName));
     }

@@ -14,8 +14,10 @@ import java.util.Set;
 /// @param nodes those that are to hold a new structure; empty for any
 /// @param partitions 0 if the builder was told nothing, or [#UNPARTITIONED]
 /// @param isOneSided false to read only through the log
-public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas, List<Integer> nodes, int partitions, boolean isOneSided) {
-    public static final HandleSettings DEFAULT = new HandleSettings(TimeLimit.DEFAULT, false, 0, List.of(), 0, true);
+/// @param readsSettings whether opening compares the settings that a replicated structure has now with those that were stated
+public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas, List<Integer> nodes, int partitions, boolean isOneSided,
+        boolean readsSettings) {
+    public static final HandleSettings DEFAULT = new HandleSettings(TimeLimit.DEFAULT, false, 0, List.of(), 0, true, false);
 
     public static final int PARTITIONS_MAX = 64;
     public static final int UNPARTITIONED = -1;
@@ -26,7 +28,7 @@ public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas,
     }
 
     public HandleSettings with(TimeLimit limit) {
-        return new HandleSettings(limit, recreates, replicas, nodes, partitions, isOneSided);
+        return new HandleSettings(limit, recreates, replicas, nodes, partitions, isOneSided, readsSettings);
     }
 
     public HandleSettings withTimeout(Duration length) {
@@ -35,34 +37,38 @@ public record HandleSettings(TimeLimit timeout, boolean recreates, int replicas,
     }
 
     public HandleSettings recreating() {
-        return new HandleSettings(timeout, true, replicas, nodes, partitions, isOneSided);
+        return new HandleSettings(timeout, true, replicas, nodes, partitions, isOneSided, readsSettings);
     }
 
     public HandleSettings failing() {
-        return new HandleSettings(timeout, false, replicas, nodes, partitions, isOneSided);
+        return new HandleSettings(timeout, false, replicas, nodes, partitions, isOneSided, readsSettings);
     }
 
     public HandleSettings withReplicas(int count) {
         Preconditions.checkArgument(count >= 1, "replicas %s is less than 1", count);
-        return new HandleSettings(timeout, recreates, count, List.of(), partitions, isOneSided);
+        return new HandleSettings(timeout, recreates, count, List.of(), partitions, isOneSided, readsSettings);
     }
 
     public HandleSettings on(int... chosen) {
         List<Integer> all = Ints.asList(chosen.clone());
         Preconditions.checkArgument(!all.isEmpty() && Set.copyOf(all).size() == all.size(), "the nodes %s are none, or not distinct", all);
-        return new HandleSettings(timeout, recreates, all.size(), all, partitions, isOneSided);
+        return new HandleSettings(timeout, recreates, all.size(), all, partitions, isOneSided, readsSettings);
     }
 
     public HandleSettings withPartitions(int count) {
         Preconditions.checkArgument(count >= 1 && count <= PARTITIONS_MAX, "partitions %s is outside 1 to %s", count, PARTITIONS_MAX);
-        return new HandleSettings(timeout, recreates, replicas, nodes, count, isOneSided);
+        return new HandleSettings(timeout, recreates, replicas, nodes, count, isOneSided, readsSettings);
     }
 
     public HandleSettings unpartitioned() {
-        return new HandleSettings(timeout, recreates, replicas, nodes, UNPARTITIONED, isOneSided);
+        return new HandleSettings(timeout, recreates, replicas, nodes, UNPARTITIONED, isOneSided, readsSettings);
     }
 
     public HandleSettings throughLog() {
-        return new HandleSettings(timeout, recreates, replicas, nodes, partitions, false);
+        return new HandleSettings(timeout, recreates, replicas, nodes, partitions, false, readsSettings);
+    }
+
+    public HandleSettings readingSettings(boolean reads) {
+        return new HandleSettings(timeout, recreates, replicas, nodes, partitions, isOneSided, reads);
     }
 }

@@ -5,6 +5,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.structures.internal.client.cluster.Acquaintance;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.handle.Connection;
 import io.leasehold.structures.internal.client.handle.Share;
@@ -31,22 +32,22 @@ import org.jspecify.annotations.Nullable;
 /// @param creates whether opening a name that is free makes the structure
 /// @param referrer the opener that has found a name among those of this one's node, and decides anew when the structure is gone
 public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types, Share.Table shares,
-        boolean joinsCluster, boolean creates, @Nullable Opener referrer) {
+        Acquaintance acquaintance, boolean joinsCluster, boolean creates, @Nullable Opener referrer) {
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
     }
 
     public Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types) {
-        this(connection, pacing, types, new Share.Table(), false, true, null);
+        this(connection, pacing, types, new Share.Table(), new Acquaintance(connection, pacing), false, true, null);
     }
 
     public Opener joiningCluster() {
-        return new Opener(connection, pacing, types, shares, true, creates, null);
+        return new Opener(connection, pacing, types, shares, acquaintance, true, creates, null);
     }
 
     public Opener existingOnly() {
-        return new Opener(connection, pacing, types, new Share.Table(), joinsCluster, false, null);
+        return new Opener(connection, pacing, types, new Share.Table(), acquaintance, joinsCluster, false, null);
     }
 
     boolean mayJoin() {
@@ -64,7 +65,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
             return Optional.empty();
         }
         Session all = session().cluster();
-        return Optional.of(new Opener(() -> all, pacing, types, shares, false, creates, null));
+        return Optional.of(new Opener(() -> all, pacing, types, shares, acquaintance, false, creates, null));
     }
 
     /// The way to an unreplicated name, which is either the cluster's or one node's.
@@ -79,7 +80,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     /// The way to a node's own names.
     Opener referTo(Session node) {
-        return new Opener(() -> node, pacing, types, shares, false, creates, this);
+        return new Opener(() -> node, pacing, types, shares, acquaintance, false, creates, this);
     }
 
     public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
@@ -128,7 +129,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     /// The catalogue, if the nodes are durable.
     public Optional<Replication> replication(TimeLimit timeout) {
-        return Optional.of(session()).filter(Session::isDurable).map(own -> new Replication(own, ClusterClient.of(own, timeout, pacing)));
+        return Optional.of(session()).filter(Session::isDurable).map(own -> new Replication(own, acquaintance, timeout, pacing));
     }
 
     /// Opens a structure, or creates it. It always looks the name up, since another client may have destroyed what is open here.
@@ -143,7 +144,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
                 + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
         Replication catalogue = replication(settings.timeout()).orElse(null);
         Structure found = catalogue == null ? null
-                : (settings.recreates() || !creates ? catalogue.find(name) : catalogue.open(wanted, settings)).orElse(null);
+                : (settings.recreates() || !creates ? catalogue.find(name, settings) : catalogue.open(wanted, settings)).orElse(null);
         if (found != null) {
             wanted.require(recognise(found.spec()));
         }
@@ -153,7 +154,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
             Preconditions.checkArgument(replicas == 0 || replicas == found.replicas(), "'%s' was created with %s replicas, not %s", name,
                     found.replicas(), replicas);
             return shares.of(List.of(catalogue.client().peers().cluster(), found, wanted, settings, options), name,
-                    () -> replicated.apply(catalogue.client().boundTo(found), found));
+                    () -> replicated.apply(catalogue.client().boundTo(found), found)).with(catalogue.toldSettings());
         }
         if (plain == null || replicas > 0) {
             throw NoSuchNameException.of(noReplicated(wanted.type(), name) + (creates ? "; replicas(…) creates it" : ""), null);
@@ -170,19 +171,29 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     /// Destroys the replicated structure `name`, or else the one in the heap of that name.
     public void destroy(StructureType type, String name) {
-        if (type.replicatedAs().equals(Optional.of(Spec.Kind.OBJECT))) {
-            // The catalogue takes several kinds for objects, and would destroy any of them.
-            replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name)).map(found -> recognise(found.spec()).type().noun())
-                    .ifPresent(found -> Description.of(type, name).requireKind(found, "; nothing was destroyed"));
-        }
-        if (Spec.isName(name) && type.replicatedAs()
-                .flatMap(kind -> replication(TimeLimit.DEFAULT).map(catalogue -> catalogue.destroy(kind, name))).orElse(false)) {
+        if (destroyReplicated(type, name)) {
             return;
         }
         if (!(type instanceof HeapType)) {
             throw NoSuchNameException.of(noReplicated(type, name), null);
         }
         type.destroy(home(AccessPolicy.Kind.HEAP, name, TimeLimit.DEFAULT), name);
+    }
+
+    private boolean destroyReplicated(StructureType type, String name) {
+        Consumer<Spec> check = found -> Description.of(type, name).requireKind(recognise(found).type().noun(), "; nothing was destroyed");
+        return Spec.isName(name) && type.replicatedAs().flatMap(kind -> replication(TimeLimit.DEFAULT)
+                .map(catalogue -> catalogue.destroy(type, kind, name, check))).orElse(false);
+    }
+
+    /// Destroys the replicated structure `name` if it is of the kind that the client has last seen there, and returns whether it was.
+    public boolean destroyAsLastSeen(String name) {
+        try {
+            return acquaintance.lastSeen(name).filter(spec -> destroyReplicated(recognise(spec).type(), name)).isPresent();
+        } catch (IllegalArgumentException _) {
+            // The name stands for another kind now.
+            return false;
+        }
     }
 
     private static String noReplicated(StructureType type, String name) {

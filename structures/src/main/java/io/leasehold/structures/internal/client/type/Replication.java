@@ -5,10 +5,12 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.client.cluster.Acquaintance;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.client.cluster.StoredSettings;
+import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -17,39 +19,107 @@ import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Gives one client the names in a durable cluster's catalogue.
-public record Replication(Session session, ClusterClient client) {
-    public Optional<Structure> find(String name) {
-        return Spec.isName(name) ? find(name, client.begin("looking '" + name + "' up")) : Optional.empty();
+/// Gives one client the names in a durable cluster's catalogue. Each instance serves one task, such as opening a name. Thread-safe.
+public final class Replication {
+    private final Session session;
+    private final Acquaintance acquaintance;
+    private final TimeLimit timeout;
+    private final Pacing pacing;
+    /// Set once it has reached the cluster, or if it knows nothing that could be out of date.
+    private volatile @Nullable ClusterClient client;
+    private volatile @Nullable Spec toldSettings;
+
+    Replication(Session session, Acquaintance acquaintance, TimeLimit timeout, Pacing pacing) {
+        this.session = session;
+        this.acquaintance = acquaintance;
+        this.timeout = timeout;
+        this.pacing = pacing;
     }
 
-    private Optional<Structure> find(String name, RetryDeadline deadline) {
-        return client.onCatalogue(new Operation.Find(name), deadline).structure();
+    /// The client that has found the last name, or else a new one.
+    public ClusterClient client() {
+        ClusterClient known = client;
+        if (known == null) {
+            known = ClusterClient.of(session, timeout, pacing);
+            client = known;
+        }
+        return known;
+    }
+
+    /// The settings that the structure had during the last [#open], if that has read them.
+    @Nullable Spec toldSettings() {
+        return toldSettings;
+    }
+
+    public Optional<Structure> find(String name) {
+        return find(name, HandleSettings.DEFAULT.throughLog());
+    }
+
+    /// As [#find(String)], for a handle with these settings.
+    Optional<Structure> find(String name, HandleSettings settings) {
+        return Spec.isName(name) ? find(name, settings, timeout.start(pacing, "looking '" + name + "' up")) : Optional.empty();
+    }
+
+    private Optional<Structure> find(String name, HandleSettings settings, RetryDeadline deadline) {
+        Request.Conduct lookup = request(Command.repeatable(0, new Operation.Find(name)), settings);
+        if (client == null) {
+            ClusterClient shared = acquaintance.client(timeout);
+            Optional<NodeAnswer.Briefing> quick = shared.tryLookUp(lookup, deadline);
+            client = quick.isPresent() ? shared : acquaintance.startOver(timeout);
+            if (quick.isPresent()) {
+                return take(name, quick.get());
+            }
+        }
+        return take(name, client().lookUp(lookup, deadline));
+    }
+
+    private static Request.Conduct request(Command command, HandleSettings settings) {
+        return new Request.Conduct(command, settings.isOneSided(), settings.readsSettings(), "");
+    }
+
+    private Optional<Structure> take(String name, NodeAnswer.Briefing briefing) {
+        toldSettings = briefing.settings().orElse(null);
+        briefing.listing().structure().ifPresentOrElse(found -> acquaintance.note(found.spec()), () -> acquaintance.forget(name));
+        return briefing.listing().structure();
+    }
+
+    /// The client for a change, if that needs no lookup before.
+    private Optional<ClusterClient> inTouch() {
+        return Optional.ofNullable(client).or(() -> Optional.of(acquaintance.client(timeout))).filter(ClusterClient::isInTouch);
+    }
+
+    private void commitEntry(RetryDeadline deadline) {
+        NodeAnswer.Listing _ = client().onCatalogue(new Operation.Find(""), deadline);
     }
 
     /// The structure with the settings that it has now. Unless it `waits`, it fails soon if their group has no majority.
     public Structure current(Structure listed, boolean waits) {
-        return listed.spec().isConfigurable() ? listed.with(new StoredSettings(client.boundTo(listed), listed).read(waits)) : listed;
+        return listed.spec().isConfigurable() ? listed.with(new StoredSettings(client().boundTo(listed), listed).read(waits)) : listed;
     }
 
     public List<Structure> list() {
         String what = "listing the structures";
         // The pages do not go through the log. This entry does, so the leader has all names that exist now.
-        find("", client.begin(what));
+        commitEntry(client().begin(what));
         List<Structure> all = new ArrayList<>();
         List<Structure> page;
         do {
-            RetryDeadline deadline = client.begin(what);
+            RetryDeadline deadline = client().begin(what);
             Request.Body next = new Request.Names(all.isEmpty() ? "" : all.getLast().spec().name());
-            NodeAnswer answer = client.ask(Place.CATALOGUE.group(), next, deadline).response().answer();
+            NodeAnswer answer = client().ask(Place.CATALOGUE.group(), next, deadline).response().answer();
             page = Decoder.read(ClusterClient.expect(answer, NodeAnswer.Data.class, deadline).bytes(), in -> in.list(Structure::decode));
         } while (all.addAll(page));
         return all;
@@ -57,37 +127,69 @@ public record Replication(Session session, ClusterClient client) {
 
     /// Finds the structure, and creates it if there is none and replicas were asked for.
     public Optional<Structure> open(Description wanted, HandleSettings settings) {
-        int replicas = settings.replicas();
-        if (replicas == 0) {
-            return find(wanted.name());
+        if (settings.replicas() == 0) {
+            return find(wanted.name(), settings);
         }
         Spec spec = wanted.spec();
-        RetryDeadline deadline = client.begin("opening '" + spec.name() + "'");
-        return find(spec.name(), deadline).or(() -> {
-            requireNoVolatile(spec.name(), spec.kind());
-            requireType(client.peers(), spec);
-            List<Integer> candidates = settings.nodes().isEmpty() ? responding(client.peers(), replicas) : settings.nodes();
-            NodeAnswer.Listing created = create(new Operation.Create(spec, replicas, candidates, Math.max(1, settings.partitions())),
-                    !settings.nodes().isEmpty(), deadline);
-            // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
-            find("", deadline);
-            return created.structure();
-        });
+        RetryDeadline deadline = timeout.start(pacing, "opening '" + spec.name() + "'");
+        // A lookup that meets an outage just fails, whereas a creation would end in doubt.
+        Optional<Structure> found = acquaintance.lastSeen(spec.name()).isPresent() || inTouch().isEmpty()
+                ? find(spec.name(), settings, deadline) : Optional.empty();
+        return found.or(() -> createAtLeader(spec, settings, deadline)).or(() -> find(spec.name(), settings, deadline))
+                .or(() -> createInSteps(spec, settings, deadline));
+    }
+
+    /// Is empty if it has had no effect.
+    private Optional<Structure> createAtLeader(Spec spec, HandleSettings settings, RetryDeadline deadline) {
+        // The leader looks for an unreplicated structure of the name only at the members.
+        ClusterClient asker = inTouch().filter(known -> known.peers().areAllMembers()).orElse(null);
+        if (asker == null) {
+            return Optional.empty();
+        }
+        Operation.CreateSpread create = new Operation.CreateSpread(creation(spec, settings, settings.nodes()), !settings.nodes().isEmpty());
+        return asker.conduct(create, command -> request(command, settings), () -> requireCreatable(asker, spec), deadline)
+                .flatMap(answer -> {
+                    client = asker;
+                    return answer instanceof NodeAnswer.Briefing briefing ? take(spec.name(), briefing)
+                            : announce((NodeAnswer.Listing) answer, deadline);
+                });
+    }
+
+    private static Operation.Create creation(Spec spec, HandleSettings settings, List<Integer> candidates) {
+        return new Operation.Create(spec, settings.replicas(), candidates, Math.max(1, settings.partitions()));
+    }
+
+    private void requireCreatable(ClusterClient asker, Spec spec) {
+        requireNoVolatile(spec.name(), spec.kind());
+        requireType(asker.peers(), spec);
+    }
+
+    private Optional<Structure> createInSteps(Spec spec, HandleSettings settings, RetryDeadline deadline) {
+        requireCreatable(client(), spec);
+        List<Integer> candidates = settings.nodes().isEmpty() ? responding(client().peers(), settings.replicas()) : settings.nodes();
+        return announce(create(creation(spec, settings, candidates), !settings.nodes().isEmpty(), deadline), deadline);
+    }
+
+    private Optional<Structure> announce(NodeAnswer.Listing created, RetryDeadline deadline) {
+        // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
+        commitEntry(deadline);
+        created.structure().ifPresent(structure -> acquaintance.note(structure.spec()));
+        return created.structure();
     }
 
     private NodeAnswer.Listing create(Operation.Create create, boolean isPinned, RetryDeadline deadline) {
         try {
-            return client.onCatalogue(new Operation.CreateSpread(create, isPinned), deadline);
+            return client().onCatalogue(new Operation.CreateSpread(create, isPinned), deadline);
         } catch (IllegalArgumentException e) {
             if (create.spec().hasEvents()) {
                 // A leader of 0.2.0 would log the plain request, and its replicas would then write other snapshots than the rest.
-                List<Integer> earlier = HealthProbe.mayBeEarlier(client.peers(), client.peers().layout(), deadline.remaining());
+                List<Integer> earlier = HealthProbe.mayBeEarlier(client().peers(), client().peers().layout(), deadline.remaining());
                 Preconditions.checkArgument(earlier.isEmpty(), "'%s' was not created with events: the nodes %s run 0.2.0, or do not"
                         + " respond", create.spec().name(), earlier);
                 throw e;
             }
             // A member may be of 0.2.0. If the request itself is wrong, this fails in the same way.
-            return client.onCatalogue(create, deadline);
+            return client().onCatalogue(create, deadline);
         }
     }
 
@@ -126,16 +228,43 @@ public record Replication(Session session, ClusterClient client) {
     }
 
     /// Returns false if there is no such structure.
-    boolean destroy(Spec.Kind kind, String name) {
-        String what = "destroying '" + name + "'";
-        Optional<Structure> destroyed = client.onCatalogue(new Operation.Destroy(kind, name), client.begin(what)).structure();
-        for (Place place : destroyed.map(Structure::places).orElse(List.of())) {
+    ///
+    /// @param check throws unless a structure is of `type`. The catalogue takes several kinds for objects, and would destroy any of them.
+    boolean destroy(StructureType type, Spec.Kind kind, String name, Consumer<Spec> check) {
+        RetryDeadline deadline = timeout.start(pacing, "destroying '" + name + "'");
+        Operation.Destroy destroy = new Operation.Destroy(kind, name);
+        boolean isObject = kind == Spec.Kind.OBJECT;
+        Supplier<Optional<Structure>> lookup = () -> find(isObject ? name : "", HandleSettings.DEFAULT.throughLog(), deadline);
+        Runnable checks = () -> lookup.get().ifPresent(found -> check.accept(found.spec()));
+        if (inTouch().isEmpty()) {
+            checks.run();
+        }
+        ClusterClient asker = inTouch().orElse(null);
+        NodeAnswer answer = asker == null ? null
+                : asker.conduct(destroy, command -> new Request.Conduct(command, false, false, type.libraryType()), checks, deadline)
+                        .orElse(null);
+        if (answer == null) {
+            checks.run();
+            answer = client().onCatalogue(destroy, deadline);
+        } else {
+            client = asker;
+        }
+        acquaintance.forget(name);
+        if (answer instanceof NodeAnswer.Briefing briefing) {
+            return briefing.listing().structure().isPresent();
+        }
+        Optional<Structure> destroyed = ((NodeAnswer.Listing) answer).structure();
+        destroyed.ifPresent(structure -> drop(structure, deadline.what()));
+        return destroyed.isPresent();
+    }
+
+    private void drop(Structure destroyed, String what) {
+        for (Place place : destroyed.places()) {
             try {
-                client.run(place, new Operation.Drop(), NodeAnswer.Value.class, client.begin(what).waiting(false));
+                client().run(place, new Operation.Drop(), NodeAnswer.Value.class, client().begin(what).waiting(false));
             } catch (LeaseException _) {
                 // The name is free. The group drops the structure by itself when it has a leader again.
             }
         }
-        return destroyed.isPresent();
     }
 }

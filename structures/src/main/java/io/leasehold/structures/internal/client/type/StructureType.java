@@ -26,6 +26,11 @@ public interface StructureType {
         return description.codecs();
     }
 
+    /// The [Spec#libraryType] of its replicated structures.
+    default String libraryType() {
+        return "";
+    }
+
     default String noun() {
         return name().replace('-', ' ');
     }

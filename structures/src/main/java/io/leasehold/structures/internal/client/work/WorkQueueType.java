@@ -45,14 +45,15 @@ public record WorkQueueType(String name, Root root) implements HeapType {
             return engine;
         };
         // Queries go through the log, so that they see what has fallen due.
-        return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings, List.of(wanted),
+        return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings.readingSettings(wanted.mayChange()), List.of(wanted),
                 (client, found) -> new ReplicatedWork(new ObjectStore(client, found, false), what),
                 new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines,
-                        calls -> new WorkEngine.Store(calls, queue, Objects.requireNonNull(shape.get())))).after(store -> {
-                            if (wanted.mayChange()) {
-                                store.configure(wanted);
-                            }
-                        });
+                        calls -> new WorkEngine.Store(calls, queue, Objects.requireNonNull(shape.get()))))
+                .afterUnless(told -> told.with(wanted.change()).equals(told), store -> {
+                    if (wanted.mayChange()) {
+                        store.configure(wanted);
+                    }
+                });
     }
 
     /// Counts the jobs of the unreplicated queues at one node, and of the replicated ones in these groups.
@@ -88,6 +89,11 @@ public record WorkQueueType(String name, Root root) implements HeapType {
     public List<String> catalogueCodecs(Description queue) {
         return List.of(Spec.WORK_QUEUE_TYPE.getFirst(), queue.codecs().getFirst(),
                 String.valueOf(queue.options().get(WorkShape.MAX_DELIVERIES)));
+    }
+
+    @Override
+    public String libraryType() {
+        return Spec.WORK_QUEUE_TYPE.getFirst();
     }
 
     @Override

@@ -101,6 +101,17 @@ public sealed interface NodeAnswer {
     record Listing(Layout layout, Optional<Structure> structure) implements NodeAnswer {
     }
 
+    /// A listing, with what a handle needs for its first request.
+    ///
+    /// @param leads for those groups of the structure that the node has a replica of
+    /// @param settings as the structure's group has them, if they were asked for and it has responded
+    record Briefing(Listing listing, List<Lead> leads, Optional<Spec> settings) implements NodeAnswer {
+    }
+
+    /// The node that seems to lead a group, and a time that the group's log has reached.
+    record Lead(int group, int leader, long timeMicros) {
+    }
+
     /// No other node acknowledges a write to the group for `remainingNanos`, so `heap` is up to date until then.
     record Authority(long term, long remainingNanos, String heap) implements NodeAnswer {
     }
@@ -162,15 +173,26 @@ public sealed interface NodeAnswer {
             case 17 -> new Data(in.bytes());
             case 18 -> new Edited(in.list(each -> new Outcome(each.bool(), each.bool(), each.bytes())));
             case 19 -> new Elements(in.list(each -> new Element(each.i64(), each.bytes())), in.i64(), in.bool());
-            case 20 -> new Listing(Layout.decode(in), in.list(Structure::decode).stream().findAny());
+            case 20 -> listing(in);
             case 21 -> new Authority(in.i64(), in.i64(), in.text());
             case 22 -> new Status(in.i64(), in.i64(), Layout.decode(in),
                     in.list(each -> new Progress(each.i32(), each.i32(), each.i64(), each.i64(), each.i64(), each.list(Decoder::i32))));
             case 23 -> new Support(in.list(each -> each.list(Decoder::text)), in.list(Decoder::i32));
             case 24 -> new Health(in.list(Decoder::text), in.bool(), in.i64(), in.i32(), in.i64());
+            case 25 -> new Briefing(listing(in), in.list(each -> new Lead(each.i32(), each.i32(), each.i64())),
+                    in.list(Spec::decode).stream().findAny());
             case 32 -> new Lock(in.bool(), in.i64(), in.i32(), in.i64());
             default -> throw Decoder.unknown("answer", code);
         };
+    }
+
+    private static Listing listing(Decoder in) {
+        return new Listing(Layout.decode(in), in.list(Structure::decode).stream().findAny());
+    }
+
+    private static Encoder encode(Listing listing, Encoder out) {
+        listing.layout.encode(out);
+        return out.list(listing.structure.stream().toList(), (each, structure) -> structure.encode(each));
     }
 
     default void encode(Encoder out) {
@@ -196,10 +218,10 @@ public sealed interface NodeAnswer {
                     .list(edited.outcomes, (each, one) -> each.bool(one.wasPresent).bool(one.wasMet).bytes(one.value));
             case Elements some -> out.u8(19).list(some.elements, (each, one) -> each.i64(one.id).bytes(one.bytes)).i64(some.receipt)
                     .bool(some.isLast);
-            case Listing listing -> {
-                listing.layout.encode(out.u8(20));
-                out.list(listing.structure.stream().toList(), (each, structure) -> structure.encode(each));
-            }
+            case Listing listing -> encode(listing, out.u8(20));
+            case Briefing briefing -> encode(briefing.listing, out.u8(25))
+                    .list(briefing.leads, (each, lead) -> each.i32(lead.group).i32(lead.leader).i64(lead.timeMicros))
+                    .list(briefing.settings.stream().toList(), (each, spec) -> spec.encode(each));
             case Authority authority -> out.u8(21).i64(authority.term).i64(authority.remainingNanos).text(authority.heap);
             case Status status -> {
                 status.layout.encode(out.u8(22).i64(status.cluster).i64(status.roomBytes));

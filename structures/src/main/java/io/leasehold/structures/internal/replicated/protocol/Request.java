@@ -122,6 +122,38 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     public record OnLocks(LockRequest request) implements Body {
     }
 
+    /// Has the leader of the catalogue run a `Find`, a `CreateSpread` or a `Destroy`, with the checks and follow-ups that a client
+    /// otherwise makes itself: `Briefing`, or `Listing` if it leaves the follow-ups to the client. It [may decline][Response#isDeclined].
+    ///
+    /// @param trustsClocks as for a [Query]
+    /// @param wantsSettings whether to ask the structure's group for its settings
+    /// @param type the [Spec#libraryType] of what a `Destroy` may destroy
+    public record Conduct(Command command, boolean trustsClocks, boolean wantsSettings, String type) implements Body {
+    }
+
+    /// Asks a node, for a member, whether it can hold a new structure and has no unreplicated one of that name: `Value`, 1 if so.
+    public record Vet(Spec spec) implements Body {
+    }
+
+    /// Has the leader run a `Drop`, or a `Configure` that only reads, for a member that has checked the rights: the operation's answer.
+    public record Errand(int slot, Operation operation) implements Body {
+    }
+
+    /// Has the leader read its copy of a map or of memory: `Data`, the present time of the log and the list of the keys' rows, where an
+    /// absent one is empty. It [may decline][Response#isDeclined].
+    public record Fetch(int slot, List<byte[]> keys) implements Body {
+    }
+
+    /// Has the leader remove entries of a map from a position of its scan on: `Value`, the position at which to go on. It
+    /// [may decline][Response#isDeclined].
+    ///
+    /// @param first a `Count`. The removals follow it on its lane, so the lane's next request keeps those that are late from running.
+    /// @param millis after so long the leader begins no further command
+    public record Clear(Command first, int position, int millis) implements Body {
+        /// How many sequence numbers of the lane one request takes.
+        public static final int COMMANDS_MAX = 64;
+    }
+
     public static Request decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
             int first = in.u8();
@@ -164,6 +196,11 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 20 -> new HeapRoom();
             case 21 -> new Shortage(in.bool(), in.i32());
             case 24 -> new MemoryShares();
+            case 32 -> new Conduct(Command.decode(in), in.bool(), in.bool(), in.text());
+            case 33 -> new Vet(Spec.decode(in));
+            case 34 -> new Errand(in.i32(), Operation.decode(in));
+            case 35 -> new Fetch(in.i32(), in.list(Decoder::bytes));
+            case 36 -> new Clear(Command.decode(in), in.i32(), in.i32());
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -194,6 +231,17 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Events events ->
                 out.u8(19).i32(events.slot).i64(events.sequence).bool(events.withValues).bool(events.trustsClocks).bool(events.waits);
             case Page page -> out.u8(17).i64(page.export).i64(page.number);
+            case Conduct conduct -> {
+                conduct.command.encode(out.u8(32));
+                out.bool(conduct.trustsClocks).bool(conduct.wantsSettings).text(conduct.type);
+            }
+            case Vet vet -> vet.spec.encode(out.u8(33));
+            case Errand errand -> errand.operation.encode(out.u8(34).i32(errand.slot));
+            case Fetch fetch -> out.u8(35).i32(fetch.slot).list(fetch.keys, Encoder::bytes);
+            case Clear clear -> {
+                clear.first.encode(out.u8(36));
+                out.i32(clear.position).i32(clear.millis);
+            }
         }
         return out.toBytes();
     }

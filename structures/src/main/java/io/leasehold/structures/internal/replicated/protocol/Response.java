@@ -6,6 +6,9 @@ package io.leasehold.structures.internal.replicated.protocol;
 /// @param position no earlier than any entry on which the answer depends
 public record Response(long timeMicros, NodeAnswer answer, LogPosition position) {
 
+    /// See [#isDeclined].
+    public static final Response DECLINED = new Response(0, new NodeAnswer.Invalid("the client has to take the single steps itself"));
+
     public Response(long timeMicros, NodeAnswer answer) {
         this(timeMicros, answer, LogPosition.NONE);
     }
@@ -16,6 +19,16 @@ public record Response(long timeMicros, NodeAnswer answer, LogPosition position)
 
     public boolean isRewound() {
         return answer instanceof NodeAnswer.Rewound;
+    }
+
+    /// Whether the request has to go to another node, or to this one again.
+    public boolean isRedirection() {
+        return answer instanceof NodeAnswer.NotLeader || answer instanceof NodeAnswer.Unsure;
+    }
+
+    /// Whether the node leaves a request that stands for several steps to the client, as one that does not know the request does.
+    public boolean isDeclined() {
+        return timeMicros == 0 && answer instanceof NodeAnswer.Invalid;
     }
 
     public static Response decode(byte[] bytes) {

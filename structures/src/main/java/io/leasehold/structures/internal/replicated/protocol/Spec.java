@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.replicated.protocol;
 import com.google.common.base.Preconditions;
 import com.google.common.hash.Hashing;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.ObjectType;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -93,6 +94,11 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     /// its jobs' codec, and by its limit of deliveries as a decimal number.
     public boolean isWorkQueue() {
         return kind == Kind.OBJECT && codecs.getFirst().equals(WORK_QUEUE_TYPE.getFirst());
+    }
+
+    /// The name of its type if it is an [object][Kind#OBJECT] of one of the library's own; otherwise empty.
+    public String libraryType() {
+        return kind == Kind.OBJECT && codecs.getFirst().startsWith(ReservedNames.LIBRARY_PREFIX) ? codecs.getFirst() : "";
     }
 
     /// Whether it is a priority queue or a graph.

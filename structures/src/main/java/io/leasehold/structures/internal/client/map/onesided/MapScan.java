@@ -86,6 +86,11 @@ public final class MapScan<K, V> {
         return this;
     }
 
+    /// A [position][HashBits#position] before which it has met all keys.
+    public int position() {
+        return ahead.isEmpty() ? 1 << HashBits.DEPTH_MAX : HashBits.position(part().suffix());
+    }
+
     /// The next entries; none if there are no more.
     public List<ScannedEntry<K, V>> next(Memory memory) {
         List<ScannedEntry<K, V>> group = new ArrayList<>(GROUP);

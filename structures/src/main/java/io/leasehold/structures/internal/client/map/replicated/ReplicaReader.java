@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.map.replicated;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.Session;
@@ -10,11 +11,13 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Row;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.lang.System.Logger.Level;
@@ -22,8 +25,11 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -34,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads one partition of a replicated structure, linearizably. Thread-safe.
 ///
 /// It reads the leader's copy one-sidedly, and keeps the result only if the leader's *authority* has lasted until the read completed. A
-/// read that fails, or that finds an entry due, goes through the log instead.
+/// read that fails, or that finds an entry due, goes through the log instead. Without an authority at hand it has the leader read, which
+/// takes one round trip, and it gets an authority in the background only if reads follow each other closely.
 public final class ReplicaReader {
     private static final System.Logger LOG = System.getLogger(ReplicaReader.class.getName());
     /// The client's clock may be so much slower than the leader's on nodes of 0.2.0. Later ones allow for all drift themselves.
@@ -44,6 +51,11 @@ public final class ReplicaReader {
     /// A read whose leader has changed tries the new one, and then the log.
     private static final int ATTEMPTS = 2;
     private static final int GRACE_PART = 20;
+    /// Reads that lie further apart than this would gain little from an authority.
+    private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    /// A read begins at the copy only if the authority has a round trip left, or else this part of its length.
+    private static final int MARGIN_PART = 4;
+    private static final byte[] ANY_KEY = {0};
 
     private final ClusterClient client;
     private final Place place;
@@ -54,6 +66,10 @@ public final class ReplicaReader {
     private final LongSupplier clock;
     private volatile @Nullable View view;
     private volatile long longestNanos;
+    /// What to add to this client's clock to estimate the time of the log. Until the leader has told that, each expiry seems due.
+    private volatile OptionalLong originMicros = OptionalLong.empty();
+    /// When the last read without an authority has ended.
+    private volatile long calledNanos;
     // Guarded by this.
     private @Nullable Renewal renewal;
     private boolean isClosed;
@@ -61,8 +77,8 @@ public final class ReplicaReader {
     /// An authority, and the copy that it vouches for.
     ///
     /// @param untilNanos when it ends, by this client's clock
-    /// @param originMicros what to add to this client's clock to estimate the time of the log
-    private record View(Session session, String heap, ReplicaTable table, long term, long untilNanos, long originMicros) {
+    /// @param marginNanos how much of it a read is likely to take
+    private record View(Session session, String heap, ReplicaTable table, long term, long untilNanos, long marginNanos) {
     }
 
     /// A request for the next authority, which all readers share.
@@ -79,6 +95,44 @@ public final class ReplicaReader {
         this.path = path;
         this.isOneSided = isOneSided;
         clock = client.pacing().clock();
+        calledNanos = clock.getAsLong() - BUSY_NANOS;
+    }
+
+    private boolean prefersCall() {
+        View known = view;
+        return isOneSided && path != AccessPath.ONE_SIDED && (known == null || known.untilNanos - clock.getAsLong() <= known.marginNanos);
+    }
+
+    private <T> T call(Function<RetryDeadline, T> request) {
+        RetryDeadline deadline = client.begin(what);
+        if (clock.getAsLong() - calledNanos < BUSY_NANOS) {
+            Renewal _ = startRenewal(deadline, true);
+        }
+        T result = request.apply(deadline);
+        calledNanos = clock.getAsLong();
+        return result;
+    }
+
+    /// The rows of the keys, if a call is the quickest way to them and the leader serves it.
+    private Optional<List<byte @Nullable []>> fetch(List<byte[]> keys) {
+        if (!prefersCall() || keys.isEmpty() || Operation.firstBatch(keys, key -> key.length).size() < keys.size()) {
+            return Optional.empty();
+        }
+        return call(deadline -> {
+            long askedNanos = clock.getAsLong();
+            Response response = client.ask(place.group(), new Request.Fetch(place.slot(), keys), deadline).response();
+            return response.isDeclined() ? Optional.empty()
+                    : Optional.of(Decoder.read(ClusterClient.expect(response.answer(), NodeAnswer.Data.class, deadline).bytes(), in -> {
+                        originMicros = OptionalLong.of(in.i64() - askedNanos / 1000);
+                        return Lists.<byte[], byte @Nullable []>transform(in.list(Decoder::bytes), row -> row.length == 0 ? null : row);
+                    }));
+        });
+    }
+
+    /// Applies `ofRow` to the leader's row of a key if it can, and `throughLog` otherwise.
+    public <T extends @Nullable Object> T readRow(byte[] key, Function<byte @Nullable [], T> ofRow, Function<RetryDeadline, T> throughLog) {
+        Optional<List<byte @Nullable []>> fetched = fetch(List.of(key));
+        return fetched.isPresent() ? ofRow.apply(fetched.get().getFirst()) : read(table -> ofRow.apply(table.get(key)), throughLog);
     }
 
     /// Applies `oneSided` to the leader's copy if it can, and `throughLog` otherwise.
@@ -106,7 +160,7 @@ public final class ReplicaReader {
                 deadline = deadline != null ? deadline : client.begin(what);
                 after = renew(deadline);
             } else if (after.untilNanos - completedNanos < longestNanos / RENEWAL_PART) {
-                Renewal _ = startRenewal(client.begin(what));
+                Renewal _ = startRenewal(client.begin(what), false);
             }
             // No other node has led between two authorities of one term.
             if (after != null && after.term == before.term && after.table.equals(before.table) && completedNanos - after.untilNanos < 0) {
@@ -123,7 +177,7 @@ public final class ReplicaReader {
 
     /// The row of a key, which may be due. `onLog` runs if the read has to go through the log.
     byte @Nullable [] row(byte[] key, Runnable onLog) {
-        return this.<byte @Nullable []>read(table -> table.get(key), deadline -> {
+        return this.<byte @Nullable []>readRow(key, row -> row, deadline -> {
             onLog.run();
             return rowsThroughLog(List.of(key), deadline).getFirst();
         });
@@ -131,7 +185,8 @@ public final class ReplicaReader {
 
     /// As [#get], for each key.
     List<@Nullable MemorySegment> getAll(List<byte[]> keys) {
-        List<byte @Nullable []> rows = read(table -> table.getAll(keys), deadline -> rowsThroughLog(keys, deadline));
+        List<byte @Nullable []> rows =
+                fetch(keys).orElseGet(() -> read(table -> table.getAll(keys), deadline -> rowsThroughLog(keys, deadline)));
         List<@Nullable MemorySegment> values = new ArrayList<>(keys.size());
         for (int i = 0; i < keys.size(); i++) {
             values.add(valueOf(keys.get(i), rows.get(i)));
@@ -146,8 +201,12 @@ public final class ReplicaReader {
     }
 
     private boolean seemsDue(byte[] row) {
-        View now = view;
-        return Row.expiryMicros(row) != 0 && (now == null || Row.isDue(row, now.originMicros + clock.getAsLong() / 1000));
+        return Row.expiryMicros(row) != 0 && Row.isDue(row, logMicros());
+    }
+
+    private long logMicros() {
+        OptionalLong origin = originMicros;
+        return origin.isPresent() ? origin.getAsLong() + clock.getAsLong() / 1000 : Long.MAX_VALUE;
     }
 
     private List<byte @Nullable []> rowsThroughLog(List<byte[]> keys, RetryDeadline deadline) {
@@ -165,7 +224,9 @@ public final class ReplicaReader {
     }
 
     long count() {
-        return read(ReplicaTable::count, deadline -> client.run(place, new Operation.Count(), NodeAnswer.Value.class, deadline).value());
+        Function<RetryDeadline, Long> throughLog =
+                deadline -> client.run(place, new Operation.Count(), NodeAnswer.Value.class, deadline).value();
+        return prefersCall() ? call(throughLog) : read(ReplicaTable::count, throughLog);
     }
 
     /// Starts a scan, and returns the source of its groups, with the values of the rows that are not due. It begins in a copy that has all
@@ -180,7 +241,7 @@ public final class ReplicaReader {
                 if (from != null) {
                     try {
                         List<ScannedEntry<byte[], byte[]>> group = scan.next(from.table);
-                        long timeMicros = from.originMicros + clock.getAsLong() / 1000;
+                        long timeMicros = logMicros();
                         List<ScannedEntry<byte[], byte[]>> live = group.stream().<ScannedEntry<byte[], byte[]>>mapMulti((found, out) -> {
                             byte[] row = found.value().value();
                             if (!Row.isDue(row, timeMicros)) {
@@ -224,7 +285,7 @@ public final class ReplicaReader {
     /// @return `null` if the leader's copy cannot be opened
     private @Nullable View renew(RetryDeadline deadline) {
         while (true) {
-            Renewal joined = startRenewal(deadline);
+            Renewal joined = startRenewal(deadline, false);
             try {
                 // The renewal gives up a moment later than its reader, and knows the cause.
                 Uninterruptibles.getUninterruptibly(joined.end, deadline.remaining().plusNanos(deadline.timeoutNanos() / GRACE_PART));
@@ -242,16 +303,18 @@ public final class ReplicaReader {
     }
 
     /// Returns the renewal that is running, or starts one that lasts until `deadline`.
-    private synchronized Renewal startRenewal(RetryDeadline deadline) {
+    ///
+    /// @param warms whether it also takes the leases, which an idle reader has given back
+    private synchronized Renewal startRenewal(RetryDeadline deadline, boolean warms) {
         client.requireOpen();
         if (renewal == null || renewal.end.isDone()) {
             renewal = new Renewal(deadline,
-                    CompletableFuture.runAsync(() -> askLeader(deadline), Threads.upkeep("leasehold-authority")::start));
+                    CompletableFuture.runAsync(() -> askLeader(deadline, warms), Threads.upkeep("leasehold-authority")::start));
         }
         return renewal;
     }
 
-    private void askLeader(RetryDeadline deadline) {
+    private void askLeader(RetryDeadline deadline, boolean warms) {
         long askedNanos;
         ClusterClient.Reply reply;
         NodeAnswer.Authority authority;
@@ -270,7 +333,8 @@ public final class ReplicaReader {
         } while (++asks < ATTEMPTS && clock.getAsLong() - askedNanos > authority.remainingNanos()
                 && deadline.elapsedNanos() < deadline.timeoutNanos() / 2);
         long untilNanos = askedNanos + authority.remainingNanos() - authority.remainingNanos() / DRIFT_PART;
-        long originMicros = reply.response().timeMicros() - askedNanos / 1000;
+        long marginNanos = Math.clamp(authority.remainingNanos() / MARGIN_PART, 0, Math.max(0, clock.getAsLong() - askedNanos));
+        originMicros = OptionalLong.of(reply.response().timeMicros() - askedNanos / 1000);
         View known = view;
         longestNanos = Math.max(known != null && known.term == authority.term() ? longestNanos : 0, authority.remainingNanos());
         try {
@@ -278,7 +342,12 @@ public final class ReplicaReader {
             boolean isSame = known != null && known.session.equals(session) && known.heap.equals(authority.heap());
             ReplicaTable table = known != null && isSame ? known.table
                     : ReplicaTable.open(session, authority.heap(), options, path, client.pacing());
-            replace(new View(session, authority.heap(), table, authority.term(), untilNanos, originMicros));
+            if (warms) {
+                // Readers keep calling meanwhile, and a failure closes the table.
+                replace(new View(session, authority.heap(), table, authority.term(), askedNanos, 0));
+                byte[] _ = table.get(ANY_KEY);
+            }
+            replace(new View(session, authority.heap(), table, authority.term(), untilNanos, marginNanos));
         } catch (LeaseException | IllegalStateException e) {
             LOG.log(Level.DEBUG, () -> what + ": the leader's copy could not be opened", e);
             replace(null);

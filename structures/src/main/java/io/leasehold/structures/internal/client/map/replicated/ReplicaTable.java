@@ -133,6 +133,11 @@ public final class ReplicaTable implements AutoCloseable {
             this.position = position;
         }
 
+        /// A position from which another scan meets all rows that this one has yet to return.
+        public int position() {
+            return scan == null ? position : scan.position();
+        }
+
         /// The next keys and rows; none at the end. After a failure the walk goes on where it was.
         public List<ScannedEntry<byte[], byte[]>> next(ReplicaTable copy) {
             MappedReads<byte[], byte[]> mapped = scan == null ? copy.mapped() : null;

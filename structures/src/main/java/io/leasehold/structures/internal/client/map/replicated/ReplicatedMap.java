@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.map.replicated;
 
 import com.google.common.hash.Hashing;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
@@ -16,6 +17,7 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
+import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -35,7 +37,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -307,6 +312,43 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
                 throw failure;
             }
         }
+    }
+
+    @Override
+    public boolean clearAtNodes(BulkChange removals) {
+        RetryDeadline deadline = client.begin("clear" + what);
+        AtomicBoolean hasBegun = new AtomicBoolean();
+        // The caller's thread takes the first partition, after the others have started.
+        List<CompletableFuture<Boolean>> all = partitions.reversed().stream().map(partition -> CompletableFuture.supplyAsync(
+                () -> clear(partition.place, deadline, hasBegun),
+                partition.equals(partitions.getFirst()) ? Runnable::run : Threads.waiter("leasehold-clear")::start)).toList();
+        boolean isWhole = true;
+        RuntimeException failure = null;
+        for (CompletableFuture<Boolean> one : all) {
+            try {
+                isWhole &= one.join();
+            } catch (CompletionException e) {
+                failure = BulkChange.joined(failure, e.getCause() instanceof RuntimeException cause ? cause : e);
+            }
+        }
+        removals.note(hasBegun.get());
+        if (failure != null) {
+            throw failure;
+        }
+        return isWhole;
+    }
+
+    /// Returns false if the leader leaves entries to the client.
+    private boolean clear(Place place, RetryDeadline first, AtomicBoolean hasBegun) {
+        OptionalInt next = client.clear(place, 0, first);
+        while (next.isPresent()) {
+            hasBegun.set(true);
+            if (next.getAsInt() == ScanPage.END) {
+                return true;
+            }
+            next = client.clear(place, next.getAsInt(), client.begin(first.what()));
+        }
+        return false;
     }
 
     @Override

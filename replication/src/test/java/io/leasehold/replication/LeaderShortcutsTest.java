@@ -1,0 +1,184 @@
+package io.leasehold.replication;
+
+import static io.leasehold.rig.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.Maps;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.testkit.Await;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The requests by which a leader takes several steps for a client keep the guarantees of those steps.
+@Timeout(180)
+@Tag("system")
+final class LeaderShortcutsTest {
+    @TempDir
+    Path root;
+
+    private static RemoteHashMap<Integer, String> map(Leasehold client, String name, int replicas) {
+        return client.map(name, Codec.INT, Codec.UTF_8).timeout(LONG).replicas(replicas).open();
+    }
+
+    private static Place placeOf(ClusterClient raw, String name) {
+        return raw.onCatalogue(new Operation.Find(name), raw.begin("test")).structure().orElseThrow().places().getFirst();
+    }
+
+    private static Map<Integer, String> entries(int count, int length) {
+        return Maps.toMap(IntStream.range(0, count).boxed().toList(), _ -> "v".repeat(length));
+    }
+
+    private static void assertDoesNotServe(ClusterClient raw, int node, int group, Request.Body body) {
+        try {
+            byte[] request = new Request(raw.peers().cluster(), group, body).encode();
+            assertThat(raw.peers().call(node, request, Duration.ofSeconds(3)).isRedirection()).isTrue();
+        } catch (NodeUnavailableException | OutcomeUnknownException _) {
+            // It waits for its majority.
+        }
+    }
+
+    @Test
+    void aDeposedLeaderReadsNoValueForAClient() throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 3).partitionable().startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, String> reader = map(cluster.connect(), "m", 3);
+            reader.put(1, "old");
+            ClusterClient raw = Replicas.raw(client.session());
+            Place place = placeOf(raw, "m");
+            Request.Fetch fetch = new Request.Fetch(place.slot(), List.of(ArrayCodec.encode(Codec.INT, 1)));
+            int leader = raw.ask(place.group(), new Request.Propose(Command.repeatable(place.slot(), new Operation.Count())),
+                    raw.begin("test")).node();
+
+            cluster.network().isolate(leader, true);
+            // It has no authority, and takes itself for the leader for a while.
+            assertDoesNotServe(raw, leader, place.group(), fetch);
+            map(client, "m", 3).put(1, "new");
+            assertDoesNotServe(raw, leader, place.group(), fetch);
+            assertThat(reader.get(1)).isEqualTo("new");
+            cluster.network().heal();
+        }
+    }
+
+    @Test
+    void aDeposedLeaderOpensNothingThatWasDestroyed() throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 3).partitionable().startAll()) {
+            Leasehold opener = cluster.connect();
+            Leasehold destroyer = cluster.connect();
+            map(destroyer, "m", 3).put(1, "old");
+            ClusterClient raw = Replicas.raw(opener.session());
+            Request.Conduct lookup = new Request.Conduct(Command.repeatable(0, new Operation.Find("m")), true, false, "");
+            int leader = raw.ask(0, lookup, raw.begin("test")).node();
+            // The leader takes an authority for so many lookups.
+            IntStream.range(0, 50).forEach(_ -> opener.map("m", Codec.INT, Codec.UTF_8).timeout(LONG).open().close());
+
+            cluster.network().isolate(leader, true);
+            assertDoesNotServe(raw, leader, 0, new Request.Conduct(lookup.command(), false, false, ""));
+            destroyer.destroyMap("m");
+            assertDoesNotServe(raw, leader, 0, lookup);
+            assertThatThrownBy(opener.map("m", Codec.INT, Codec.UTF_8).timeout(LONG).mustExist()::open)
+                    .isInstanceOf(NoSuchNameException.class);
+            assertThat(map(opener, "m", 3)).isEmpty();
+            cluster.network().heal();
+        }
+    }
+
+    @Test
+    void aLateRequestToClearRemovesNothingThatWasWrittenAfterItsRetry() {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, String> map = map(client, "m", 1);
+            map.putAll(entries(2000, 1));
+            ClusterClient raw = Replicas.raw(client.session());
+            Place place = placeOf(raw, "m");
+            List<Request.Clear> attempts = IntStream.of(1, 1 + Request.Clear.COMMANDS_MAX).mapToObj(sequence -> new Request.Clear(
+                    new Command(new UUID(1, 1), sequence, 1, place.slot(), new Operation.Count()), 0, (int) LONG.toMillis())).toList();
+
+            assertThat(raw.tell(place.group(), attempts.getLast(), raw.begin("test")).response().answer())
+                    .isInstanceOf(NodeAnswer.Value.class);
+            assertThat(map).isEmpty();
+            map.put(1, "later");
+            assertThat(raw.tell(place.group(), attempts.getFirst(), raw.begin("test")).response().answer())
+                    .isInstanceOf(NodeAnswer.Forgotten.class);
+            assertThat(map).isEqualTo(Map.of(1, "later"));
+        }
+    }
+
+    @Test
+    void clearGoesOnThroughSeveralRequests_andLongValuesAreRead() {
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(256 << 20).startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, String> map = map(client, "m", 1);
+            // Each command removes one of these.
+            map.putAll(entries(Request.Clear.COMMANDS_MAX + 10, 300_000));
+            assertThat(map.get(1)).hasSize(300_000);
+            map.clear();
+            assertThat(map).isEmpty();
+        }
+    }
+
+    @Test
+    void aNameThatExistsWithoutReplicasIsRefused_andSoIsTheDestructionOfAnotherKind() {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
+            Leasehold client = cluster.connect();
+            client.graph("graph", Codec.INT).replicas(3).open().addEdge(1, 2);
+            cluster.connect().map("plain", Codec.INT, Codec.UTF_8).open().put(1, "kept");
+            assertThatThrownBy(() -> map(client, "plain", 3)).hasMessageContaining("exists without replicas");
+            assertThatThrownBy(() -> client.destroyObject("graph")).hasMessage("'graph' is a graph, not an object; nothing was destroyed");
+            assertThatThrownBy(() -> client.destroyMap("graph")).hasMessageContaining("nothing was destroyed");
+
+            Leasehold other = cluster.connect();
+            other.destroy("graph");
+            map(other, "graph", 3).put(1, "of another kind");
+            assertThat(client.destroy("graph")).isTrue();
+            assertThat(client.destroy("graph")).isFalse();
+        }
+    }
+
+    @Test
+    void shortLivesLeaveNothingBehind() {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold client = cluster.connect();
+            Runnable life = () -> {
+                String name = UUID.randomUUID().toString();
+                try (RemoteHashMap<Integer, String> map = map(client, name, 1)) {
+                    map.put(1, "v");
+                    assertThat(map.get(1)).isEqualTo("v");
+                    map.clear();
+                }
+                client.destroyMap(name);
+            };
+            life.run();
+            Payer replicas = cluster.node(0).durable().node().ledger().payer("");
+            long heapBytes = replicas.storedBytes();
+            IntStream.range(0, 100).forEach(_ -> life.run());
+            assertThat(client.list()).isEmpty();
+            assertThat(Replicas.raw(client.session()).peers().describe(0, LONG).orElseThrow().replicas().getLast().storedBytes()).isZero();
+            Await.until(LONG, "the node keeps no more responses than before", () -> replicas.storedBytes() <= heapBytes + 1024);
+        }
+    }
+}
