@@ -31,7 +31,7 @@ record EarlierMapDialect<K, V>(MapContext<K, V> context, CallLink link, boolean 
 
     @Override
     public MapPath<K, V> pathOf(MapCalls<K, V> calls, Supplier<? extends MapPath<K, V>> rest) {
-        return new ShortMapCalls<>(calls, context.codecs().values(), rest);
+        return new ShortMapCalls<>(calls, rest);
     }
 
     @Override

@@ -1,9 +1,7 @@
 package io.leasehold.structures.internal.client.earlier;
 
-import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.map.called.MapCalls;
 import io.leasehold.structures.internal.client.map.change.Change;
-import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.change.Remapping;
 import java.util.List;
@@ -11,21 +9,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Has the node run the changes of short entries, as a node of 0.4.0 can, and leaves all else to the `rest`. Thread-safe.
-record ShortMapCalls<K, V>(MapCalls<K, V> calls, Codec<V> values, Supplier<? extends MapPath<K, V>> rest) implements MapPath<K, V> {
+record ShortMapCalls<K, V>(MapCalls<K, V> calls, Supplier<? extends MapPath<K, V>> rest) implements MapPath<K, V> {
     @Override
     public @Nullable V get(K key) {
-        Change<V> get = Change.get(values);
-        return calls.tryRun(List.of(key), List.of(get), 0, 1) ? get.previous() : rest.get().get(key);
-    }
-
-    @Override
-    public <I extends Intent<V>> I run(String operation, K key, I intent) {
-        Intent<V> wanted = intent;
-        switch (wanted) {
-            case Change<V> change -> runBatch(operation, List.of(key), List.of(change), 0, 1);
-            case Remapping<V> remapping -> runAll(operation, List.of(key), List.of(remapping));
-        }
-        return intent;
+        return calls.get(key, left -> rest.get().get(left));
     }
 
     @Override

@@ -1,14 +1,13 @@
 package io.leasehold.structures.internal.client.map.called;
 
 import io.leasehold.lease.CapacityException;
-import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.map.change.Change;
-import io.leasehold.structures.internal.client.map.change.Intent;
 import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.memory.BulkChange;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -22,32 +21,21 @@ public final class CalledMap<K, V> implements MapPath<K, V> {
     private static final int TOGETHER = 64;
 
     private final MapCalls<K, V> calls;
-    private final Codec<V> values;
     private final Supplier<? extends MapPath<K, V>> rest;
+    private final Function<K, @Nullable V> restGet;
     private final ClientSideUpdates<K, V> decisions;
 
     /// @param rest makes that other path when it is first needed
     CalledMap(MapContext<K, V> context, MapCalls<K, V> calls, Supplier<? extends MapPath<K, V>> rest) {
         this.calls = calls;
-        values = context.codecs().values();
         this.rest = rest;
+        restGet = key -> rest.get().get(key);
         decisions = new ClientSideUpdates<>(context, this::runSteps);
     }
 
     @Override
     public @Nullable V get(K key) {
-        Change<V> get = Change.get(values);
-        return calls.tryRun(List.of(key), List.of(get), 0, 1) ? get.previous() : rest.get().get(key);
-    }
-
-    @Override
-    public <I extends Intent<V>> I run(String operation, K key, I intent) {
-        Intent<V> wanted = intent;
-        switch (wanted) {
-            case Change<V> change -> runBatch(operation, List.of(key), List.of(change), 0, 1);
-            case Remapping<V> remapping -> runAll(operation, List.of(key), List.of(remapping));
-        }
-        return intent;
+        return calls.get(key, restGet);
     }
 
     @Override

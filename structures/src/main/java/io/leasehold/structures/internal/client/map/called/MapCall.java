@@ -133,7 +133,7 @@ final class MapCall<K, V> {
         }
         int keyBytes = change.keyBytes(keyCodec, key).length;
         int valueBytes = valueOf(change).length;
-        if (!mayCall(change.kind(), keyBytes, valueBytes, expected == null ? 0 : expected.byteSize())) {
+        if (!mayCall(context, dialect, change.kind(), keyBytes, valueBytes, expected == null ? 0 : expected.byteSize())) {
             return 0;
         }
         return MapProtocol.OPERATION_BYTES + keyBytes + valueBytes + (expected == null ? 0 : Integer.BYTES + (int) expected.byteSize());
@@ -143,7 +143,8 @@ final class MapCall<K, V> {
         return change.kind().hasValue() ? change.valueBytes() : NOTHING;
     }
 
-    private boolean mayCall(ChangeKind kind, int keyBytes, int valueBytes, long expectedBytes) {
+    static boolean mayCall(MapContext<?, ?> context, MapDialect<?, ?> dialect, ChangeKind kind, int keyBytes, int valueBytes,
+            long expectedBytes) {
         if (context.root().traits().isManaged()) {
             ManagedProtocol.requireLengths(keyBytes, valueBytes);
             return expectedBytes <= MapTraits.ENTRY_BYTES_MAX;

@@ -12,17 +12,20 @@ import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.MapPlan;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.retry.Begun;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class MapCalls<K, V> {
     /// With so many calls in flight the node is never idle, and a batch of 1,024 short entries takes one round trip.
     private static final int CALLS_AHEAD_MAX = 4;
+    private static final byte GET = (byte) MapProtocol.KINDS.indexOf(ChangeKind.GET);
 
     private final MapContext<K, V> context;
     private final CallLink link;
@@ -40,6 +44,36 @@ public final class MapCalls<K, V> {
         this.context = context;
         this.link = link;
         this.dialect = dialect;
+    }
+
+    /// Reads one entry without the objects of a batch.
+    ///
+    /// @param otherwise reads it if the node has not
+    public @Nullable V get(K key, Function<K, @Nullable V> otherwise) {
+        ByteBuffer results = link.isReady(false, 1) ? tryGet(ArrayCodec.view(context.codecs().keys(), key)) : null;
+        if (results == null) {
+            return otherwise.apply(key);
+        }
+        CallTime.read(context.expiry(), results);
+        // The node declines a call whose first operation it cannot run.
+        boolean isPresent = results.get() != MapProtocol.ABSENT;
+        int length = StructureCalls.skipBytes(results.position(results.position() + dialect.locationBytes()));
+        V value = !isPresent ? null
+                : ArrayCodec.decode(context.codecs().values(), StructureCalls.arrayOf(results), results.position() - length, length);
+        link.recycle(results);
+        return value;
+    }
+
+    private @Nullable ByteBuffer tryGet(byte[] key) {
+        if (!MapCall.mayCall(context, dialect, ChangeKind.GET, key.length, 0, 0)) {
+            return null;
+        }
+        ByteBuffer request = dialect.newRequest(false, 1, MapProtocol.OPERATION_BYTES + key.length);
+        ByteBuffer results = link.call(request.put(GET).putLong(0).putInt(key.length).put(key).putInt(0), false);
+        if (results != null) {
+            link.recycle(request);
+        }
+        return results;
     }
 
     /// Runs some, all or none of the changes from `from` to before `to`, if the link [is ready][CallLink#isReady], and returns whether all

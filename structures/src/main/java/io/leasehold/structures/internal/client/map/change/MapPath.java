@@ -10,7 +10,14 @@ import org.jspecify.annotations.Nullable;
 public interface MapPath<K, V> {
     @Nullable V get(K key);
 
-    <I extends Intent<V>> I run(String operation, K key, I intent);
+    default <I extends Intent<V>> I run(String operation, K key, I intent) {
+        Intent<V> wanted = intent;
+        switch (wanted) {
+            case Change<V> change -> runBatch(operation, List.of(key), List.of(change), 0, 1);
+            case Remapping<V> remapping -> runAll(operation, List.of(key), List.of(remapping));
+        }
+        return intent;
+    }
 
     /// Carries out the changes from `first` to before `end`, in any order.
     void runBatch(String operation, List<K> keys, List<Change<V>> changes, int first, int end);

@@ -16,12 +16,10 @@ import org.jspecify.annotations.Nullable;
 public record ManagedDriver<K, V>(MapEngine<K, V> map, ReadReports<K, V> reports) implements MapPath<K, V> {
     @Override
     public @Nullable V get(K key) {
-        if (map.link().isChosen()) {
-            Change<V> get = Change.get(map.context().codecs().values());
-            if (map.calls().tryRun(List.of(key), List.of(get), 0, 1)) {
-                return get.previous();
-            }
-        }
+        return map.calls().get(key, this::getOneSidedly);
+    }
+
+    private @Nullable V getOneSidedly(K key) {
         V value = map.oneSided().get(key);
         noteRead(key, value != null);
         return value;
