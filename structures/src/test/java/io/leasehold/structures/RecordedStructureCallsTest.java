@@ -110,6 +110,20 @@ final class RecordedStructureCallsTest {
     }
 
     @Test
+    void aReadOrAClaim() {
+        var cache = client.cache("recorded", RAW, RAW).maximumSize(7).open();
+        String handle = expect("01 01 01" + CODEC + CODEC, "00" + PLACE).substring(2);
+        String update = "01 04" + handle + "00 000000000000000";
+        expect("01 03" + handle + "13" + KEY, "01");
+        expect(update + "1 13 00000002 6b", "01");
+        String token = expect(update + "2 13" + KEY, "00 02" + PLACE).substring(4);
+        expect(update + "3 13" + KEY, "00 03" + token);
+        expect(update + "4 0a" + token + KEY + "00000001 0a", "00 02" + token);
+        expect(update + "5 13" + KEY, "00 01 0000000000000000 0a");
+        assertThat(cache.stats()).extracting(CacheStats::hits, CacheStats::misses, CacheStats::loads).containsExactly(1L, 2L, 1L);
+    }
+
+    @Test
     void aMap() {
         client.map("recorded", RAW, RAW).open();
         expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);

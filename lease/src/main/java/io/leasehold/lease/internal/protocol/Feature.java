@@ -61,8 +61,8 @@ public enum Feature {
     UNUSED_STREAMS(25),
     /// The resident engine parks requests, and the node accepts a stream for them.
     PARKING(28),
-    /// The resident engine clears a map.
-    CLEARING(29);
+    /// The resident engine clears a map, and reads or claims the key of a cache in one call.
+    COMPOUND_CALLS(29);
 
     private final int bit;
 
@@ -76,7 +76,7 @@ public enum Feature {
         for (Feature feature : values()) {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
-                case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING, CLEARING -> hasEngine;
+                case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING, COMPOUND_CALLS -> hasEngine;
                 case STREAMS, UNUSED_STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;

@@ -30,8 +30,8 @@ public interface ResidentCaller extends Caller {
     /// Whether the node offers `Feature.EXPIRY`.
     boolean removesExpired();
 
-    /// Whether the node offers `Feature.CLEARING`.
-    boolean clearsMaps();
+    /// Whether the node offers `Feature.COMPOUND_CALLS`.
+    boolean takesCompoundCalls();
 
     /// Whether the node offers `Feature.PARKING`.
     boolean parks();

@@ -376,8 +376,8 @@ final class RecordedControlProtocolTest {
     }
 
     @Test
-    void theOfferToClearMapsKeepsItsBit() {
-        assertThat(Feature.decode(new byte[] {0, 0, 0, 32})).containsExactly(Feature.CLEARING);
+    void theOfferOfCompoundCallsKeepsItsBit() {
+        assertThat(Feature.decode(new byte[] {0, 0, 0, 32})).containsExactly(Feature.COMPOUND_CALLS);
     }
 
     @Test

@@ -182,8 +182,8 @@ public final class SessionCalls {
         }
 
         @Override
-        public boolean clearsMaps() {
-            return connector.isOffered(Feature.CLEARING);
+        public boolean takesCompoundCalls() {
+            return connector.isOffered(Feature.COMPOUND_CALLS);
         }
 
         @Override

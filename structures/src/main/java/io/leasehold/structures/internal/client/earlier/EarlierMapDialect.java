@@ -74,9 +74,7 @@ record EarlierMapDialect<K, V>(MapContext<K, V> context, CallLink link, boolean 
         if (call.code() > GIVE_UP) {
             return new KeyCall.Reply(ABSENT, 0, ChangeEvent.NONE);
         }
-        ByteBuffer results = update.apply(KeyCalls.onKey(call.code(), call.number(), call.key(), call.value()));
-        KeyCall.Reply reply = new KeyCall.Reply(results.get(), results.getLong(), new byte[results.remaining()]);
-        results.get(reply.value());
+        KeyCall.Reply reply = KeyCalls.replyIn(update.apply(KeyCalls.onKey(call.code(), call.number(), call.key(), call.value())));
         if (call.lifeNanos() != 0 && reply.outcome() == GRANTED) {
             ByteBuffer _ = update.apply(KeyCalls.onKey(RETIME, call.lifeNanos(), call.key(), ChangeEvent.NONE));
         }

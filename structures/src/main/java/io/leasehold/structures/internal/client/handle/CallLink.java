@@ -112,9 +112,9 @@ public final class CallLink {
         return route != null && isChosen && route.caller.removesExpired();
     }
 
-    /// Whether the attachment writes by calls, and its node can clear a map.
-    public boolean leavesClearingToNode() {
-        return route != null && (isChosen || isRequired) && route.caller.clearsMaps();
+    /// Whether the attachment writes by calls, and its node offers `Feature.COMPOUND_CALLS`.
+    public boolean makesCompoundCalls() {
+        return route != null && (isChosen || isRequired) && route.caller.takesCompoundCalls();
     }
 
     /// Whether calls are the attachment's path.
@@ -189,6 +189,12 @@ public final class CallLink {
     /// Whether the node would get an update at once, without any request before it.
     public boolean isWarm() {
         return route != null && route.isWarm();
+    }
+
+    /// Makes one attempt at an update on a [warm][#isWarm] link, and returns `null` if the node declines it.
+    public @Nullable ByteBuffer tryOnce(ByteBuffer request) {
+        ByteBuffer response = Objects.requireNonNull(route).attempt(request, StructureCalls.UPDATE);
+        return CallRoute.isDone(response) ? response.position(1) : null;
     }
 
     /// Whether [#prepareUpdate] has asked the node already.

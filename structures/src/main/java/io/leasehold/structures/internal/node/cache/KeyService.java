@@ -33,6 +33,18 @@ record KeyService(ResidentMap map, ManagedMap managed) {
         run(code, request.getLong(), 0, request).write(results, false);
     }
 
+    void readOrClaim(ByteBuffer request, GrowingBuffer results) {
+        int keyBytes = StructureCalls.skipBytes(request);
+        if (!ManagedProtocol.areLengths(keyBytes, 0)) {
+            throw new Declined("the key is too long");
+        }
+        map.key(StructureCalls.arrayOf(request), request.position() - keyBytes, keyBytes);
+        Result result = claim(0);
+        // The use of an entry may read other blocks.
+        result.write(results, false);
+        managed.noteRead(result.entry != null);
+    }
+
     void serveAll(ByteBuffer request, GrowingBuffer results) {
         int start = results.bytes().position();
         try {

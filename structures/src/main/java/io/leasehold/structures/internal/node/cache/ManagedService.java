@@ -45,6 +45,7 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
                 case ManagedProtocol.ON_KEYS -> keys.serveAll(operations, results);
                 case ManagedProtocol.CONFIGURE -> configure(ManagedProtocol.getTraits(operations), results);
                 case ManagedProtocol.LIVES -> tellLives(operations, results);
+                case ManagedProtocol.READ_OR_CLAIM -> keys.readOrClaim(operations, results);
                 default -> keys.serveOne(code, operations, results);
             }
         } finally {

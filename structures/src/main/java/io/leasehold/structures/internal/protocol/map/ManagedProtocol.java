@@ -18,9 +18,10 @@ import java.util.concurrent.TimeUnit;
 /// OnKeys   = 15:u8 ((7 to 14):u8 number:u64 life:u64 key:bytes value:bytes)*    results = (outcome:u8 number:u64 value:bytes)*
 /// Configure = 16:u8 traits                               results = isAboveBound:u8 traits
 /// Lives    = 17:u8 hash:u64*                             results = lifeNanos:u64*
+/// ReadOrClaim = 19:u8 key:bytes                          results = outcome:u8 token:u64 byte*
 /// traits   = maximumSize:u64 maximumBytes:u64 afterWriteNanos:u64 afterAccessNanos:u64 revision:u64
 /// ```
-/// The first four and the last are queries. A node of 0.3.0 knows no code above 12. The node may run only the first keys of a call.
+/// The first four and Lives are queries. A node of 0.3.0 knows no code above 12. The node may run only the first keys of a call.
 public final class ManagedProtocol {
     /// As a time to live, it leaves the entry's expiry as it is.
     public static final long KEEP_LIFE = -1;
@@ -50,6 +51,8 @@ public final class ManagedProtocol {
     public static final byte ON_KEYS = 15;
     public static final byte CONFIGURE = 16;
     public static final byte LIVES = 17;
+    /// A [#CLAIM] that also counts as a read. It needs the feature `COMPOUND_CALLS`.
+    public static final byte READ_OR_CLAIM = 19;
 
     public static final byte ABSENT = 0;
     public static final byte PRESENT = 1;

@@ -23,7 +23,7 @@ import java.util.List;
 /// ```
 /// The last is a CAS of the janitor's cursor or due time. An expiry in a query removes nothing.
 ///
-/// A node with the feature `CLEARING` removes the entries from a [position][ScanPage] to before `next`, and some that have that position.
+/// A node with the feature `COMPOUND_CALLS` removes the entries from a [position][ScanPage] to before `next`, and maybe some at `next`.
 /// At the position 0 it also ends the loads of a cache.
 ///
 /// ```

@@ -44,6 +44,17 @@ public final class KeyCalls {
         });
     }
 
+    public static ByteBuffer readOrClaim(byte[] key) {
+        return CallLink.newRequest(true, 1 + Integer.BYTES + key.length).put(ManagedProtocol.READ_OR_CLAIM).putInt(key.length).put(key);
+    }
+
+    /// Reads the results of [#readOrClaim] or [#onKey].
+    public static KeyCall.Reply replyIn(ByteBuffer results) {
+        KeyCall.Reply reply = new KeyCall.Reply(results.get(), results.getLong(), new byte[results.remaining()]);
+        results.get(reply.value());
+        return reply;
+    }
+
     public static ByteBuffer onKey(byte code, long number, byte[] key, byte[] value) {
         ManagedProtocol.requireLengths(key.length, value.length);
         return CallLink.newRequest(true, 1 + Long.BYTES + 2 * Integer.BYTES + key.length + value.length).put(code).putLong(number)

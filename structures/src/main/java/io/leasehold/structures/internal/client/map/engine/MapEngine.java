@@ -13,6 +13,7 @@ import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.map.called.CalledMap;
+import io.leasehold.structures.internal.client.map.called.KeyCalls;
 import io.leasehold.structures.internal.client.map.called.MapCalls;
 import io.leasehold.structures.internal.client.map.called.MapDialect;
 import io.leasehold.structures.internal.client.map.change.MapPath;
@@ -34,6 +35,7 @@ import io.leasehold.structures.internal.memory.Sweeper;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
+import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryBudget;
@@ -204,7 +206,7 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
 
     /// Has the node remove some entries from a position on; `null` if the handle has to do that itself.
     public @Nullable Cleared tryClear(int position) {
-        if (!link.leavesClearingToNode()) {
+        if (!link.makesCompoundCalls()) {
             return null;
         }
         return isManaged() ? this.<Cleared>insist("clear", () -> calls.tryClear(position))
@@ -213,7 +215,16 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
 
     /// See [MapCalls#beginClear]. It returns `null` if the call would need another request before it.
     public @Nullable Begun<Cleared> beginClear(BooleanSupplier insists) {
-        return link.leavesClearingToNode() && link.isWarm() ? calls.beginClear(insists) : null;
+        return link.makesCompoundCalls() && link.isWarm() ? calls.beginClear(insists) : null;
+    }
+
+    /// Reads the key of a cache or claims its load, in one attempt. Returns `null` if the caller has to take the two steps, as it should
+    /// where a read costs no call.
+    public KeyCall.@Nullable Reply tryReadOrClaim(byte[] key) {
+        MappedReads<K, V> reads = mapped;
+        boolean pays = link.isChosen() && link.makesCompoundCalls() && link.isWarm() && (reads == null || !reads.isReady(1));
+        ByteBuffer results = pays ? link.tryOnce(KeyCalls.readOrClaim(key)) : null;
+        return results == null ? null : KeyCalls.replyIn(results);
     }
 
     /// Makes an update of [ManagedCalls], and returns its results.

@@ -48,6 +48,7 @@ final class Load<K, V> {
     private final long arrival;
     private RetryDeadline deadline;
     private boolean awaitsClaims;
+    private KeyCall.@Nullable Reply firstReply;
 
     /// A key, and how far the call has got with it.
     private final class Wanted {
@@ -103,6 +104,12 @@ final class Load<K, V> {
         return this;
     }
 
+    /// Has a call with one key begin with the reply to a claim that the caller has made itself, if there is one.
+    Load<K, V> after(KeyCall.@Nullable Reply claim) {
+        firstReply = claim;
+        return this;
+    }
+
     private RetryDeadline newDeadline() {
         return MapRoot.limitOf(calls.store().options()).start(calls.pacing, "get of cache '" + calls.name + "'");
     }
@@ -150,6 +157,12 @@ final class Load<K, V> {
     }
 
     private void claim(List<Wanted> some) {
+        KeyCall.Reply known = firstReply;
+        if (known != null) {
+            firstReply = null;
+            some.forEach(wanted -> take(wanted, known));
+            return;
+        }
         List<KeyCall> claims = some.stream().map(wanted -> new KeyCall(ManagedProtocol.CLAIM, wanted.token, wanted.bytes())).toList();
         if (!isStrict) {
             calls.tryAll(claims, (i, reply) -> take(some.get(i), reply), (i, failure) -> some.get(i).fallback = messageOf(failure));

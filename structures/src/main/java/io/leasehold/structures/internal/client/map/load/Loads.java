@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.map.load;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.change.Change;
@@ -10,6 +11,7 @@ import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
 import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.System.Logger.Level;
@@ -39,6 +41,8 @@ public final class Loads<K, V> {
     private final Renewer renewer;
     private final boolean isStrict;
     private final @Nullable Refresher<K, V> refresher;
+    /// Misses come in runs, as in a cold cache. The call after one therefore asks for the claim along with the entry.
+    private volatile boolean hasMissed;
 
     /// @param isStrict whether a failure of the cache is one of the call
     /// @param refreshNanos 0 for never
@@ -59,14 +63,44 @@ public final class Loads<K, V> {
     }
 
     public @Nullable V get(K key, Function<? super K, ? extends @Nullable V> loader) {
-        V value = isStrict ? calls.store().get(key) : tryGet(key);
+        KeyCall.Reply claim = hasMissed ? tryReadOrClaim(key) : null;
+        V value = claim != null ? valueIn(claim) : isStrict ? calls.store().get(key) : tryGet(key);
+        if (hasMissed != (value == null)) {
+            hasMissed = value == null;
+        }
         if (value == null) {
-            return loadOfOne(isStrict, loader).run(List.of(key)).getFirst();
+            return loadOfOne(isStrict, loader).after(claim).run(List.of(key)).getFirst();
         }
         if (refresher != null) {
             refresher.noteHit(key, () -> loadOfOne(isStrict, loader));
         }
         return value;
+    }
+
+    /// Returns `null` if the read has yet to be made, which then also deals with any failure.
+    private KeyCall.@Nullable Reply tryReadOrClaim(K key) {
+        try {
+            byte[] bytes = calls.encode(key);
+            Supplier<KeyCall.@Nullable Reply> attempt =
+                    () -> calls.store().<KeyCall.@Nullable Reply>onKey(bytes, map -> map.tryReadOrClaim(bytes));
+            return calls.isCutOff(key) || !ManagedProtocol.areLengths(bytes.length, 0) ? null
+                    : CacheCalls.<KeyCall.@Nullable Reply>briefly(attempt);
+        } catch (LeaseException e) {
+            if (!isStrict && (Retry.isOutage(e) || e instanceof OutcomeUnknownException)) {
+                // The call must wait neither for the node a second time, nor for a claim of its own.
+                calls.noteFailure(calls.store().partitionOf(calls.encode(key)), e);
+            }
+            return null;
+        }
+    }
+
+    private @Nullable V valueIn(KeyCall.Reply claim) {
+        try {
+            return claim.outcome() != ManagedProtocol.PRESENT ? null : ArrayCodec.decode(calls.store().codecs().values(), claim.value());
+        } catch (RuntimeException e) {
+            LOG.log(Level.DEBUG, "an entry cannot be decoded, which its load reports or mends", e);
+            return null;
+        }
     }
 
     private @Nullable V tryGet(K key) {

@@ -285,6 +285,11 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         return calls.call(map -> map.update(operation, request));
     }
 
+    /// See [MapEngine#tryReadOrClaim].
+    public KeyCall.@Nullable Reply tryReadOrClaim(byte[] key) {
+        return calls.<byte[], KeyCall.@Nullable Reply>call(key, MapEngine::tryReadOrClaim);
+    }
+
     /// Has the node run the first of some calls, one at least, and returns a reply for each that it has run.
     public List<KeyCall.Reply> run(String operation, List<KeyCall> some) {
         return calls.call(map -> {
