@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
@@ -38,6 +39,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -123,6 +125,32 @@ final class CrossVersionTest {
             map.set(1, 1);
             map.set(2, 2, Duration.ofMillis(1));
             Await.until(Duration.ofSeconds(60), "only the lasting entry counts", () -> map.size() == 1);
+        }
+    }
+
+    static Stream<List<Version>> releasedNodesThatTakeCalls() {
+        return Stream.of(List.of(Version.V0_2_0), List.of(Version.V0_3_0), List.of(Version.V0_4_0), List.of(Version.V0_5_0),
+                List.of(CURRENT, Version.V0_5_0));
+    }
+
+    @ParameterizedTest
+    @MethodSource("releasedNodesThatTakeCalls")
+    void aHandleThatCallsAReleasedNodeClearsItself_andAsksWhyItIsRefused(List<Version> versions) throws Exception {
+        try (TestCluster nodes = Version.start(versions)) {
+            RemoteHashMap<Integer, Integer> map = nodes.connect().map("map", Codec.INT, Codec.INT).path(AccessPath.CALLS).open();
+            Map<Integer, Integer> entries = Maps.toMap(IntStream.range(0, 600).boxed().toList(), key -> key);
+            map.putAll(entries);
+            assertThat(map.replace(1, 1, 2)).isTrue();
+            assertThat(map.get(1)).isEqualTo(2);
+
+            map.clear();
+
+            assertThat(map.getAll(entries.keySet())).isEmpty();
+            assertThat(map.get(1)).isNull();
+            assertThat(map.size()).isZero();
+            RemoteHashMap.destroy(nodes.connect().session(), "map");
+            assertThatThrownBy(() -> map.get(1)).isInstanceOf(NoSuchNameException.class);
+            assertThatThrownBy(() -> map.set(1, 1)).isInstanceOf(NoSuchNameException.class);
         }
     }
 
