@@ -447,6 +447,14 @@ public final class Session implements AutoCloseable {
         return new NodeNames(nodes.at(identity.node())).caller(identity);
     }
 
+    /// Prepares for calls of a provider in the background, while the caller looks their target up.
+    ///
+    /// @hidden
+    @InternalApi
+    public void prepareCalls() {
+        nodes.only("prepareCalls").calls().connectProviders();
+    }
+
     /// As [#acquire(LeaseRequest)], without waiting. What depends on the future runs as for [Batch#executeAsync()].
     public CompletableFuture<Lease> acquireAsync(LeaseRequest request) {
         CompletableFuture<Lease> lease = new CompletableFuture<>();

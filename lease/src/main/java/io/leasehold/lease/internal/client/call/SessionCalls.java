@@ -79,6 +79,13 @@ public final class SessionCalls {
         }
     }
 
+    /// Connects the stream for providers in the background, for a caller that is about to use it.
+    public void connectProviders() {
+        if (connector.hasStreams() && connector.isOverTcp()) {
+            providers.connectAhead();
+        }
+    }
+
     /// How many calls the session has started.
     public long started() {
         return started.sum();

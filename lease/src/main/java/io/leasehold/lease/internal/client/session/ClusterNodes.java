@@ -149,7 +149,7 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
 
     private void prepareCalls(int node) {
         try {
-            life(node).current().connectCalls();
+            life(node).current().calls().connectAhead();
         } catch (LeaseException | IllegalStateException | RdmaException e) {
             LOG.log(System.Logger.Level.DEBUG, "node " + node + " is connected to when it is needed", e);
         }

@@ -460,9 +460,8 @@ public final class SessionCore implements QueriedNode, Recovery.Owner {
         return known;
     }
 
-    /// Connects the streams that the first calls will take, in the background.
-    void connectCalls() {
-        calls.connectAhead();
+    public SessionCalls calls() {
+        return calls;
     }
 
     /// Relinquishes leases and waits until the node has done it; if it cannot be told, they end at their deadlines.

@@ -120,6 +120,7 @@ public final class Links {
     }
 
     private Optional<Caller> caller(int node, Session session) {
+        session.prepareCalls();
         NamedMemory prepared = targets.remove(node);
         try {
             if (prepared != null) {
