@@ -47,8 +47,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// What a stream has in place of a queue pair's acknowledgements and thread.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -153,47 +151,18 @@ final class StreamRulesTest {
                         new ConnectionHello(ConnectionHello.Role.STREAM, 0, raw.id).encode(), LONG)) {
             assertThat(((SocketChannel) stream.channel()).socket().getKeepAlive()).as("probes while it is idle").isTrue();
             assertThat(stream.write(ByteBuffer.allocate(32))).isEqualTo(32);
-            awaitEnd(stream);
+            Await.until(LONG, "the node has closed the stream", () -> {
+                try {
+                    assertThat(stream.read(ByteBuffer.allocate(1))).isZero();
+                    return false;
+                } catch (IOException _) {
+                    return true;
+                }
+            });
             assertThat(raw.controlWorks()).isTrue();
         }
         fixture.nextHeld().complete(PING);
         assertThat(honest.join()).isEqualTo(PING);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void anUnusedStreamCostsTheNodeNoThread_andEndsLikeAnother(boolean endsByItsBytes) throws Exception {
-        try (MemoryNode node = MemoryNode.start(CallFixture.OPTIONS.withNode(731).withDevice(TCP));
-                RawClient raw = RawClient.start(node.address(), Link.TCP, 1); RdmaDevice device = RdmaDevice.open(TCP);
-                ByteStream stream = ((SoftwareDevice) device).connectStream(node.address(),
-                        new ConnectionHello(ConnectionHello.Role.STREAM, 0, raw.id).encode(), LONG)) {
-            Await.until(LONG, "the node is taking the stream", () -> hasThread("leasehold-node-731-calls-0"));
-            assertThat(node.counts().sessions()).as("a question that the control thread takes next").isOne();
-            assertThat(hasThread("leasehold-node-731-providers")).isFalse();
-
-            if (endsByItsBytes) {
-                assertThat(stream.write(ByteBuffer.allocate(32))).isEqualTo(32);
-            } else {
-                node.close();
-            }
-
-            awaitEnd(stream);
-        }
-    }
-
-    private static boolean hasThread(String name) {
-        return Thread.getAllStackTraces().keySet().stream().anyMatch(thread -> thread.getName().equals(name));
-    }
-
-    private static void awaitEnd(ByteStream stream) {
-        Await.until(LONG, "the node has closed the stream", () -> {
-            try {
-                assertThat(stream.read(ByteBuffer.allocate(1))).isZero();
-                return false;
-            } catch (IOException _) {
-                return true;
-            }
-        });
     }
 
     @Test

@@ -57,8 +57,6 @@ public enum Feature {
     LOCK_HOLDERS(23),
     /// The resident engine removes the expired entries of its maps by itself.
     EXPIRY(24),
-    /// A stream for providers over TCP costs the node no thread before its first call.
-    UNUSED_STREAMS(25),
     /// The resident engine parks requests, and the node accepts a stream for them.
     PARKING(28),
     /// The resident engine clears a map, and reads or claims the key of a cache in one call.
@@ -77,7 +75,7 @@ public enum Feature {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
                 case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING, COMPOUND_CALLS -> hasEngine;
-                case STREAMS, UNUSED_STREAMS -> isSoftware;
+                case STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;
             });

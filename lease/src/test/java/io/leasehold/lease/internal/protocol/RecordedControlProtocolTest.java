@@ -396,12 +396,6 @@ final class RecordedControlProtocolTest {
     }
 
     @Test
-    void theOfferOfUnusedStreamsKeepsItsBit() {
-        assertThat(Feature.decode(new byte[] {0, 0, 0, 2})).containsExactly(Feature.UNUSED_STREAMS);
-        assertThat(Feature.decode(Feature.encode(false, false, true))).contains(Feature.UNUSED_STREAMS);
-    }
-
-    @Test
     void theOfferToRemoveExpiredEntriesKeepsItsBit() {
         assertThat(Feature.decode(new byte[] {0, 0, 0, 1})).containsExactly(Feature.EXPIRY);
         assertThat(Feature.decode(Feature.encode(false, true, false))).contains(Feature.EXPIRY);

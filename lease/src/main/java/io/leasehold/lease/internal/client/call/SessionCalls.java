@@ -66,15 +66,9 @@ public final class SessionCalls {
         return new Target(allocation, connector.entrance(nodeEpoch), views);
     }
 
-    /// Connects in the background the streams that cost the node no thread while they are unused. Other links have no round trip to save.
+    /// Connects the engine's stream in the background, which costs the node no thread. Only TCP has a round trip worth saving.
     public void connectAhead() {
-        if (!connector.hasStreams() || !connector.isOverTcp()) {
-            return;
-        }
-        if (connector.isOffered(Feature.REPLICATION) && connector.isOffered(Feature.UNUSED_STREAMS)) {
-            providers.connectAhead();
-        }
-        if (connector.isOffered(Feature.RESIDENT)) {
+        if (connector.hasStreams() && connector.isOverTcp() && connector.isOffered(Feature.RESIDENT)) {
             engine.connectAhead();
         }
     }

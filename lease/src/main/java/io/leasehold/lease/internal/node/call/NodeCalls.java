@@ -116,8 +116,6 @@ public final class NodeCalls {
             return refusal;
         }
         try {
-            // A client may connect its stream for providers before it needs it.
-            StreamLoop watcher = slot.index == 0 && !stream.isShared() ? engineLoop(0) : null;
             StreamLoop loop = isForEngine ? nextEngineLoop() : new StreamLoop(threadName + "-providers", SystemClock.NANOS, false);
             ServedStream served = new ServedStream(stream, penalty, loop, authoriser.of(session), engine,
                     thread -> dispatcher(session, thread), SystemClock.NANOS);
@@ -130,11 +128,6 @@ public final class NodeCalls {
                 CompletableFuture<Void> _ = served.ended().thenRun(buffers::close);
             }
             loop.add(served);
-            if (watcher != null) {
-                loop.startOnUse(stream, watcher);
-            } else {
-                boolean _ = loop.start();
-            }
             return null;
         } catch (IOException e) {
             LOG.log(System.Logger.Level.WARNING, "the node could not start an event loop, and closes a stream", e);
@@ -143,16 +136,12 @@ public final class NodeCalls {
     }
 
     private StreamLoop nextEngineLoop() throws IOException {
-        StreamLoop loop = engineLoop(nextLoop);
+        if (nextLoop == engineLoops.size()) {
+            engineLoops.add(new StreamLoop(threadName + "-calls-" + nextLoop, SystemClock.NANOS, true));
+        }
+        StreamLoop loop = engineLoops.get(nextLoop);
         nextLoop = (nextLoop + 1) % loopsMax;
         return loop;
-    }
-
-    private StreamLoop engineLoop(int index) throws IOException {
-        if (index == engineLoops.size()) {
-            engineLoops.add(new StreamLoop(threadName + "-calls-" + index, SystemClock.NANOS, true));
-        }
-        return engineLoops.get(index);
     }
 
     private @Nullable String vacate(Slot slot) {

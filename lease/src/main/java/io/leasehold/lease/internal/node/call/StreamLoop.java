@@ -4,7 +4,6 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.protocol.MalformedMessageException;
 import io.leasehold.rdma.Yielding;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.rdma.internal.stream.ByteStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -17,10 +16,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Serves streams on one thread. Thread-safe.
 ///
@@ -43,9 +40,6 @@ final class StreamLoop {
     private final Selector selector;
     private final Thread thread;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean isStarted = new AtomicBoolean();
-    /// By which another loop waits for the first bytes of this one's stream.
-    private volatile @Nullable SelectionKey watch;
     private volatile boolean isClosed;
     // Only the thread uses the rest.
     private final Set<ServedStream> streams = new HashSet<>();
@@ -65,7 +59,7 @@ final class StreamLoop {
     private boolean areCoresBusy;
     private boolean hasGrownBuffers;
 
-    /// @param isShared false for a loop that ends with its first stream, and has no thread before it is [started][#start()]
+    /// @param isShared false for a loop that ends with its first stream
     StreamLoop(String name, LongSupplier clock, boolean isShared) throws IOException {
         this.clock = clock;
         this.isShared = isShared;
@@ -75,45 +69,12 @@ final class StreamLoop {
         shrunkNanos = busyNanos;
         holdPolledNanos = busyNanos;
         thread = Threads.daemon(name).unstarted(this::run);
-        if (isShared && !start()) {
-            throw new IOException("the system has no more threads to give");
-        }
-    }
-
-    /// Starts the thread, unless that was done before. If the system has none to give, it closes the streams and returns false.
-    boolean start() {
-        if (isStarted.getAndSet(true)) {
-            return true;
-        }
-        SelectionKey watched = watch;
-        if (watched != null) {
-            // A socket stays open until each selector has let go of it.
-            watched.cancel();
-            watched.selector().wakeup();
-        }
         try {
             thread.start();
-            return true;
         } catch (OutOfMemoryError e) {
-            LOG.log(Level.WARNING, "the node could not start an event loop, and closes a stream", e);
-            isClosed = true;
-            run();
-            return false;
+            closeQuietly(selector);
+            throw new IOException("the system has no more threads to give", e);
         }
-    }
-
-    /// Has `watcher` start this loop when `stream` has bytes or has ended. The stream must not be in shared memory.
-    void startOnUse(ByteStream stream, StreamLoop watcher) {
-        try {
-            if (stream.prepareWait(true, false) != 0) {
-                watch = stream.channel().register(watcher.selector, SelectionKey.OP_READ, this);
-                watcher.selector.wakeup();
-                return;
-            }
-        } catch (IOException e) {
-            LOG.log(Level.DEBUG, "a stream broke before its first call: {0}", e.getMessage());
-        }
-        boolean _ = start();
     }
 
     /// Takes over a stream.
@@ -146,7 +107,6 @@ final class StreamLoop {
 
     void dropSoon(ServedStream served) {
         execute(() -> drop(served));
-        boolean _ = start();
     }
 
     private void execute(Runnable task) {
@@ -272,11 +232,6 @@ final class StreamLoop {
     }
 
     private void selected(SelectionKey key) {
-        if (key.attachment() instanceof StreamLoop waiting) {
-            key.cancel();
-            boolean _ = waiting.start();
-            return;
-        }
         ServedStream served = (ServedStream) key.attachment();
         try {
             served.stream.endWait();

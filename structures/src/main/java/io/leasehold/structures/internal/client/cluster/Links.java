@@ -2,12 +2,8 @@ package io.leasehold.structures.internal.client.cluster;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasehold.lease.LeaseException;
-import io.leasehold.lease.NamedMemory;
-import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.replicated.protocol.Request;
@@ -15,7 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -35,12 +30,8 @@ public final class Links {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final IntFunction<List<Supplier<Session>>> routes;
-    private final Supplier<List<Integer>> connected;
     private final LongSupplier clock;
     private final Map<Integer, Attempt> attempts = new ConcurrentHashMap<>();
-    /// What calls will name at the nodes that have no link yet.
-    private final Map<Integer, NamedMemory> targets = new ConcurrentHashMap<>();
-    private final AtomicBoolean hasBegun = new AtomicBoolean();
 
     /// An open session, and the way to call its node.
     ///
@@ -53,10 +44,8 @@ public final class Links {
     }
 
     /// @param routes the ways to reach a node, which are tried in turn
-    /// @param connected the nodes to which the first route leads without connecting
-    public Links(IntFunction<List<Supplier<Session>>> routes, Supplier<List<Integer>> connected, LongSupplier clock) {
+    public Links(IntFunction<List<Supplier<Session>>> routes, LongSupplier clock) {
         this.routes = routes;
-        this.connected = connected;
         this.clock = clock;
     }
 
@@ -100,36 +89,12 @@ public final class Links {
             throw NodeUnavailableException.of("its address is unknown", null);
         }
         Session session = all.get(Math.floorMod(route, all.size())).get();
-        if (!hasBegun.getAndSet(true)) {
-            connected.get().stream().filter(other -> other != node)
-                    .forEach(other -> Threads.upkeep("leasehold-link").start(() -> prepare(other)));
-        }
         if (!session.isDurable() || !session.nodes().contains(node)) {
             throw NodeUnavailableException.of("its address leads to another node, or to one without --data", null);
         }
-        return new Link(session, (ResidentCaller) caller(node, session).orElseThrow(), new AtomicBoolean(true), new AtomicLong());
-    }
-
-    /// Saves a later link its round trip, since the first node is seldom the only leader. A link would keep the session from going idle.
-    private void prepare(int node) {
-        try {
-            routes.apply(node).stream().findFirst().ifPresent(route -> targets.put(node, route.get().open(Request.TARGET)));
-        } catch (LeaseException | IllegalStateException _) {
-            // The link reports the failure, if anybody wants one.
-        }
-    }
-
-    private Optional<Caller> caller(int node, Session session) {
         session.prepareCalls();
-        NamedMemory prepared = targets.remove(node);
-        try {
-            if (prepared != null) {
-                return session.caller(prepared);
-            }
-        } catch (NoSuchNameException _) {
-            // The node has restarted since.
-        }
-        return session.caller(session.open(Request.TARGET));
+        return new Link(session, (ResidentCaller) session.caller(session.open(Request.TARGET)).orElseThrow(),
+                new AtomicBoolean(true), new AtomicLong());
     }
 
     /// Has the next attempt take another route, since this one leads to another cluster.

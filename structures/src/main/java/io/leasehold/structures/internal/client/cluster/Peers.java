@@ -108,11 +108,7 @@ public final class Peers {
         this.seeds = seeds;
         this.shortcut = shortcut;
         this.clock = clock;
-        links = new Links(this::routes, this::connectedSeeds, clock);
-    }
-
-    private List<Integer> connectedSeeds() {
-        return seeds.roster.map(roster -> seeds.nodes.get().stream().filter(roster::isConnected).toList()).orElse(List.of());
+        links = new Links(this::routes, clock);
     }
 
     private List<Supplier<Session>> routes(int node) {
