@@ -56,6 +56,7 @@ public final class Rewriter implements ClassFileTransformer {
     /// One of a process, as class and field.
     private static final Set<String> OWNED = Set.of("io/leasehold/lease/internal/client/control/SessionTimer.TASKS",
             "io/leasehold/lease/internal/client/control/SessionTimer.BEATS",
+            "io/leasehold/lease/internal/parking/ParkedRequests.DEADLINES",
             "io/leasehold/rdma/internal/shared/ProcessLimits.OWN",
             "io/leasehold/structures/internal/client/async/HandleTimer.TASKS",
             "io/leasehold/structures/internal/client/async/HoldTimer.TASKS",
