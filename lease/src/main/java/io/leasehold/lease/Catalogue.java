@@ -42,10 +42,9 @@ final class Catalogue {
     /// The longest name, in bytes of UTF-8: the catalogue's own names are longer.
     static final int NAME_BYTES_MAX = ReservedNames.CLUSTER_NAME_BYTES_MAX;
 
-    private static final int NODE_MASK = 1023;
     private static final int ENTRY_BYTES = ReservedNames.ENTRY_BYTES;
     private static final int AGREED_OFFSET = ReservedNames.ENTRY_AGREED_AT;
-    private static final int PROPOSED_OFFSET = 16;
+    private static final int PROPOSED_OFFSET = ReservedNames.ENTRY_PROPOSED_AT;
     private static final int USED_BYTES = 24;
     static final Duration TERM = Duration.ofSeconds(5);
 
@@ -90,7 +89,7 @@ final class Catalogue {
     }
 
     static int node(long word) {
-        return (int) (word >>> ReservedNames.ENTRY_LIFE_BITS) & NODE_MASK;
+        return ReservedNames.nodeOf(word);
     }
 
     /// A word for a new thing at `node`.

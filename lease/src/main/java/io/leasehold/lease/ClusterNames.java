@@ -1,6 +1,9 @@
 package io.leasehold.lease;
 
+import io.leasehold.lease.internal.client.lookup.ClusterOpening;
+import io.leasehold.lease.internal.client.lookup.ClusterRemoval;
 import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.names.Inquiry;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.time.SystemClock;
 import java.lang.foreign.MemorySegment;
@@ -13,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +52,53 @@ final class ClusterNames {
     /// @throws NoSuchNameException if there is none and it is not to be made
     <T> T open(Kind<T> kind, String name, @Nullable Placement placement) {
         return find(kind, name, placement).thing;
+    }
+
+    /// See [Session#lookUp].
+    @Nullable RemoteHeap lookUp(Kind<RemoteHeap> kind, Inquiry inquiry) {
+        String name = inquiry.name();
+        String _ = Catalogue.key(kind.name, name);
+        ClusterOpening.Found found = new ClusterOpening(nodes, inquiry, new ClusterOpening.Steps() {
+            @Override
+            public long newWord() {
+                return catalogue.word(order(name, Placement.anywhere()).getFirst());
+            }
+
+            @Override
+            public String settle() {
+                return register(kind, name);
+            }
+        }).run();
+        if (found == null) {
+            return null;
+        }
+        List<RemoteHeap> pieces = found.views().stream().flatMap(view -> view.found().heaps().stream()
+                .filter(seen -> seen.suffix().startsWith(found.life() + "~"))
+                .map(seen -> new NodeNames(view.core()).handleOf(name, seen, List.of()))).toList();
+        return found.home().heap(found.life()).map(root -> new NodeNames(found.home().core()).handleOf(name, root, pieces)).orElse(null);
+    }
+
+    /// See [Session#tryDestroy].
+    boolean tryFree(Kind<?> kind, String name, String structure, @Nullable RemoteHeap likely, BiConsumer<Session, String> destroy) {
+        String _ = Catalogue.key(kind.name, name);
+        ClusterRemoval removal = ClusterRemoval.run(nodes, name, structure,
+                likely == null ? 0 : ReservedNames.wordOf(likely.root().node(), likely.name()));
+        if (removal.word() == 0 || removal.isComplete()) {
+            return removal.isComplete();
+        }
+        try {
+            if (removal.isDestroyed()) {
+                sweepParts(kind, name, removal.word());
+            }
+            free(kind, name, removal.isDestroyed() ? kind.destroy : destroy, word -> word == removal.word());
+        } catch (LeaseException e) {
+            if (!removal.isDestroyed()) {
+                throw e.effect() == LeaseException.Effect.NONE
+                        ? OutcomeUnknownException.of("the node of '" + name + "' may have destroyed it: look the name up", e) : e;
+            }
+            LOG.log(System.Logger.Level.DEBUG, "the catalogue may keep an entry for '" + name + "', which leads to nothing", e);
+        }
+        return true;
     }
 
     /// See [Session#register].
@@ -190,10 +241,15 @@ final class ClusterNames {
     /// @param destroy destroys it at the node to which the name leads, by its name there
     /// @throws NoSuchNameException if it meant nothing
     <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy) {
+        free(kind, name, destroy, _ -> true);
+    }
+
+    /// @param isMeant chooses the words whose things are destroyed
+    private <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy, LongPredicate isMeant) {
         Catalogue.Poll poll = catalogue.poll(Catalogue.key(kind.name, name));
         catalogue.requireEnough(poll);
         boolean isFreed = false;
-        for (long word : poll.words()) {
+        for (long word : poll.words().stream().filter(isMeant::test).toList()) {
             Place place = new Place(Catalogue.node(word), ReservedNames.local(name, word));
             boolean isDestroyed = destroyIfReachable(kind, place.node, place.local, destroy);
             for (Catalogue.Entry entry : kind.isSpread ? poll.all() : List.<Catalogue.Entry>of()) {
@@ -205,7 +261,7 @@ final class ClusterNames {
         }
         for (Catalogue.Entry entry : poll.all()) {
             try {
-                isFreed |= entry.word() != 0 && catalogue.swap(entry, 0);
+                isFreed |= entry.word() != 0 && isMeant.test(entry.word()) && catalogue.swap(entry, 0);
             } catch (LeaseException e) {
                 if (!isFreed) {
                     throw e;

@@ -1,29 +1,44 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
+import io.leasehold.lease.internal.client.control.ControlCall;
+import io.leasehold.lease.internal.client.lookup.NameView;
 import io.leasehold.lease.internal.client.session.OneNode;
+import io.leasehold.lease.internal.client.session.ResumableSession;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.client.wait.TimedWait;
+import io.leasehold.lease.internal.names.HeapSighting;
+import io.leasehold.lease.internal.names.Inquiry;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.names.RootWord;
 import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeapById;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyKind;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identify;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookedUp;
 import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.RenameNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReplaceNamed;
+import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.SeenHeap;
 import io.leasehold.lease.internal.protocol.Feature;
+import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Opens, leases and frees the heaps and named memory of one node, each by its [TargetIdentity]. Thread-safe.
 ///
@@ -43,6 +58,42 @@ record NodeNames(SessionCore core) {
         Heap heap = core.call("open heap " + name, new OpenHeap(name, rootBytes, create), Heap.class);
         return new RemoteHeap(core, identity(AccessPolicy.Kind.HEAP, name, heap.heap(), heap.rootOffset(), heap.rootBytes()),
                 heap.created());
+    }
+
+    /// See [Session#lookUp].
+    @Nullable RemoteHeap lookUp(Inquiry inquiry) {
+        LookUp request = NameView.ofOwnName(core, inquiry);
+        if (request == null || !(ask("open heap " + inquiry.name(), request, inquiry::isStillWanted) instanceof LookedUp found)
+                || (found.hasPeers() && request.mustBeAlone())) {
+            return null;
+        }
+        return new NameView(core, found).heap("").map(seen -> handleOf(inquiry.name(), seen, List.of())).orElse(null);
+    }
+
+    /// The handle of a heap that a lookup of `name` has seen.
+    RemoteHeap handleOf(String name, SeenHeap seen, List<RemoteHeap> pieces) {
+        long[] root = new long[RootWord.HEAD_WORDS];
+        seen.words().stream().filter(word -> word.index() >= 0 && word.index() < root.length)
+                .forEach(word -> root[word.index()] = word.value());
+        Heap heap = seen.heap();
+        return new RemoteHeap(core, identity(AccessPolicy.Kind.HEAP, name + seen.suffix(), heap.heap(), heap.rootOffset(),
+                heap.rootBytes()), heap.created())
+                .seen(new HeapSighting<>(MemorySegment.ofArray(root), seen.nodeWord(), seen.handle(), pieces, core.life().clock()));
+    }
+
+    /// See [Session#tryDestroy].
+    boolean tryDestroy(String name, String kind) {
+        return core.offers(Feature.LOOKUPS) && ask("destroy heap " + name, new DestroyKind(name, 0, kind), () -> true) instanceof Done;
+    }
+
+    /// Returns a refusal too, which the single steps will meet again and report.
+    private @Nullable Reply ask(String operation, NameRequest request, BooleanSupplier isStillWanted) {
+        try (ResumableSession.Hold hold = core.resumable().hold()) {
+            hold.core().state().requireOpen(operation);
+            ControlCall call = ControlCall.within(core.requestTimeoutNanos(), operation, request, null);
+            hold.core().control().start(List.of(call));
+            return isStillWanted.getAsBoolean() ? hold.core().control().answer(call) : null;
+        }
     }
 
     /// See [Session#claim]. A node of an earlier release takes no claims, so only what it has already counts.

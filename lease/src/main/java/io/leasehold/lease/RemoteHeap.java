@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.client.session.TargetIdentity;
 import io.leasehold.lease.internal.client.wait.DeferredStarts;
 import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.names.HeapSeal;
+import io.leasehold.lease.internal.names.HeapSighting;
 import io.leasehold.lease.internal.protocol.AwaitChange;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.AllocateAs;
@@ -62,13 +63,16 @@ public final class RemoteHeap {
     private final AtomicBoolean isDestroyed;
     /// The number of the [HeapWriter] that allocates and retires; 0 for none.
     private final long writer;
+    private final @Nullable HeapSighting<RemoteHeap> sighting;
     private final DeferredStarts starts = new DeferredStarts();
 
     RemoteHeap(SessionCore core, TargetIdentity identity, boolean created) {
-        this(core, identity, created, new AtomicBoolean(), 0);
+        this(core, identity, created, new AtomicBoolean(), 0, null);
     }
 
-    private RemoteHeap(SessionCore core, TargetIdentity identity, boolean created, AtomicBoolean isDestroyed, long writer) {
+    private RemoteHeap(SessionCore core, TargetIdentity identity, boolean created, AtomicBoolean isDestroyed, long writer,
+            @Nullable HeapSighting<RemoteHeap> sighting) {
+        this.sighting = sighting;
         this.writer = writer;
         this.isDestroyed = isDestroyed;
         this.core = core;
@@ -82,7 +86,23 @@ public final class RemoteHeap {
     }
 
     RemoteHeap as(SessionCore writers, long writerNumber) {
-        return new RemoteHeap(writers, identity, created, isDestroyed, writerNumber);
+        return new RemoteHeap(writers, identity, created, isDestroyed, writerNumber, null);
+    }
+
+    /// The same heap with what its node has just told of it.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public RemoteHeap seen(@Nullable HeapSighting<RemoteHeap> latest) {
+        return new RemoteHeap(core, identity, created, isDestroyed, writer, latest);
+    }
+
+    /// What the node told of the heap when it was opened; `null` if that took single steps.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public @Nullable HeapSighting<RemoteHeap> sighting() {
+        return sighting;
     }
 
     /// Keeps a cluster's session connected to the heap's node until the result is closed. It connects again if the session was idle.
@@ -117,7 +137,7 @@ public final class RemoteHeap {
             throw NodeRestartedException.of("'" + name + "' was lost when node " + identity.node() + " restarted; the request changed"
                     + " nothing, and repeating it cannot help: open the name again");
         }
-        return new RemoteHeap(other, identity, false, isDestroyed, 0);
+        return new RemoteHeap(other, identity, false, isDestroyed, 0, sighting);
     }
 
     /// Makes a writer, which is not registered yet.
@@ -214,7 +234,7 @@ public final class RemoteHeap {
         RemoteHeap opened = part.openHeap(name, partRootBytes);
         try {
             new NodeNames(core).requireExists(identity);
-            return new RemoteHeap(opened.core, opened.identity, opened.created, isDestroyed, 0);
+            return new RemoteHeap(opened.core, opened.identity, opened.created, isDestroyed, 0, null);
         } catch (NoSuchNameException e) {
             // The destroyer may have passed that node already, and then no other client would ever free the new part.
             try {

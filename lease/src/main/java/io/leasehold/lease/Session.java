@@ -17,6 +17,7 @@ import io.leasehold.lease.internal.client.wait.TimedWait;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.FoundLock;
+import io.leasehold.lease.internal.names.Inquiry;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -253,6 +254,13 @@ public final class Session implements AutoCloseable {
     @InternalApi
     public boolean hadPeers() {
         return names != null || nodes.any().life().hadPeers();
+    }
+
+    /// As [#hasPeers], as far as the session knows. This does not ask the node.
+    /// @hidden
+    @InternalApi
+    public boolean knowsOfPeers() {
+        return names != null || nodes.any().life().knowsOfPeers();
     }
 
     /// By how much a timed call may overrun its time: a second, and 16 round trips to the node. This does not ask the node.
@@ -701,6 +709,28 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if there is none
     public RemoteHeap openHeap(String name) {
         return names == null ? new NodeNames(nodes.only("open heap")).openHeap(name, 0, false) : names.open(heaps(0), name, null);
+    }
+
+    /// Opens or creates the heap of a structure in as few round trips as the nodes allow, with a [RemoteHeap#sighting].
+    ///
+    /// @return `null` if the caller has to take the single steps, which report or mend whatever is unusual
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public @Nullable RemoteHeap lookUp(Inquiry inquiry) {
+        return names == null ? new NodeNames(nodes.only("open heap")).lookUp(inquiry) : names.lookUp(heaps(0), inquiry);
+    }
+
+    /// As [#destroyHeap(String, Consumer)] in fewer round trips, for a heap that its node knows to hold a structure of `kind`.
+    ///
+    /// @param kind empty for any
+    /// @param likely what a [#lookUp] of the name has returned in this cluster, if the caller has kept that
+    /// @return false if nothing has changed, and the caller has to take the single steps
+    /// @hidden
+    @InternalApi
+    public boolean tryDestroy(String name, String kind, @Nullable RemoteHeap likely, Consumer<? super RemoteHeap> check) {
+        return names == null ? new NodeNames(nodes.only("destroy heap")).tryDestroy(name, kind)
+                : names.tryFree(heaps(0), name, kind, likely, (part, local) -> part.destroyHeap(local, check));
     }
 
     /// Heaps, as a cluster's catalogue keeps them: the root is where the catalogue says, and each node may have a part.

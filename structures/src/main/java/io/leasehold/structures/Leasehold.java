@@ -282,6 +282,9 @@ public final class Leasehold implements AutoCloseable {
     ///         held, pass its entry of [#list] to [#destroy(StructureInfo)]
     /// @throws io.leasehold.lease.LeaseConflictException if it is an unreplicated arena that stays open for 10 s
     public boolean destroy(String name) {
+        if (!session().isDurable() && opener.tryDestroy("", Objects.requireNonNull(name, "name"))) {
+            return true;
+        }
         return opener.destroyAsLastSeen(name) || describe(name).filter(found -> found.kind() != StructureInfo.Kind.LOCK)
                 .map(found -> findsName(() -> destroy(found))).orElseGet(() -> destroyUndescribed(name));
     }

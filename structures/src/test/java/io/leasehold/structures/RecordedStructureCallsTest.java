@@ -310,6 +310,29 @@ final class RecordedStructureCallsTest {
     }
 
     @Test
+    void aPromisedHandleOpensAtItsFirstUse_andNeverAgain() {
+        client.counter("recorded").open();
+        String promised = expect("01 07", "00 4000000000000001 .*").substring(2, 18);
+        String addition = "00 0000000000000001 02 0000000000000000 0000000000000005";
+        expect("01 04 4000000000000002" + addition, "03");
+        expect("01 04" + promised + addition, "00 0000000000000000");
+        expect("01 04" + promised + addition, "00 0000000000000000");
+        expect("01 02" + promised, "00");
+        expect("01 04" + promised + addition, "03");
+        assertThat(client.counter("recorded").open().get()).isEqualTo(5);
+    }
+
+    @Test
+    void theCreationOfAWorkQueue() {
+        RemoteHeap _ = client.session().openHeap("recorded", 192);
+        client.workQueue("model", RAW).capacity(5).open();
+        String root = HexFormat.of().formatHex(client.session().openHeap("model").caller().orElseThrow()
+                .callAndWait("leasehold.structures", new byte[] {1, 6}, false, Duration.ofSeconds(60))).substring(2);
+        expect("01 06 03" + root, "00 01004b524f57484c" + root.substring(16));
+        assertThat(client.describe("recorded").orElseThrow().capacity()).isEqualTo(5);
+    }
+
+    @Test
     void theReasonsOfADecline() {
         Map.of(new Declined("m"), "01", new Declined("m", HeapKind.DATA, 7), "01 00 00000007",
                 new Declined("m", HeapKind.INDEX, 7), "01 01 00000007", new Declined(Reason.BUSY, "é"), "01 02 c3a9",

@@ -67,7 +67,7 @@ final class ArchitectureTest {
     private static final Map<String, List<String>> LAYERS = Map.of(
             "lease", List.of("time", "signals", "names", "ledger", "parking", "resident", "protocol", "call", "membership", "settings",
                     "node.memory", "node.fabric", "node.grant", "node.call", "node.view", "node", "client.control", "client.data",
-                    "client.view", "client.call", "client.session", "client.wait"),
+                    "client.view", "client.call", "client.session", "client.wait", "client.lookup"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue", "format.work",
                     "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "object", "node", "node.map",
                     "node.cache", "node.queue", "node.work", "node.provider", "client.async", "client.memory", "client.handle",

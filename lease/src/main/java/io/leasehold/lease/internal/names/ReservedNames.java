@@ -16,6 +16,7 @@ public final class ReservedNames {
     /// The length of an entry, and where it repeats a word that counts; see `Catalogue`.
     public static final int ENTRY_BYTES = 64;
     public static final int ENTRY_AGREED_AT = 8;
+    public static final int ENTRY_PROPOSED_AT = 16;
     /// This many low bits of an entry's word tell the incarnations of a name apart. The bits above them hold the node's number.
     public static final int ENTRY_LIFE_BITS = 53;
     /// The longest name in a cluster, in bytes of UTF-8, since its names at the nodes are longer.
@@ -117,6 +118,17 @@ public final class ReservedNames {
     /// The name that a program has given to what a node knows as `target`.
     public static String programsName(Target target) {
         return catalogued(target).map(Target::name).orElseGet(() -> withoutSuffixes(target.name()));
+    }
+
+    /// The word that leads to the heap `local` at `node`.
+    public static long wordOf(int node, String local) {
+        return entryWord(node, HexFormat.fromHexDigitsToLong(local, local.lastIndexOf('@') + 1, local.length())
+                << (Long.SIZE - ENTRY_LIFE_BITS));
+    }
+
+    /// The node to which the word of an entry leads.
+    public static int nodeOf(long word) {
+        return (int) (word >>> ENTRY_LIFE_BITS) & (Listing.NODES_MAX - 1);
     }
 
     /// The word of an entry for a new thing at `node`.

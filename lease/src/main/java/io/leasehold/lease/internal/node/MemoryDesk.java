@@ -1,5 +1,7 @@
 package io.leasehold.lease.internal.node;
 
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;
@@ -87,6 +89,8 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     private final Map<Long, Allocation> namedById = new HashMap<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
     private final Map<Long, NodeHeap> heaps = new HashMap<>();
+    /// The heaps that the node has for its cluster, by the names that programs use.
+    private final SetMultimap<String, NodeHeap> clusterHeaps = LinkedHashMultimap.create();
     private final ArrayDeque<NodeHeap> reclaimable = new ArrayDeque<>();
     // Heaps and named memory draw their ids from one sequence.
     private long lastId;
@@ -438,7 +442,22 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         heap.users().setCreator(session.id);
         heaps.put(heap.id(), heap);
         heapsByName.put(heap.name(), heap);
+        noteIfOfCluster(heap);
         return new Heap(heap.id(), heap.root().offset(), heap.root().lengthBytes(), true);
+    }
+
+    private void noteIfOfCluster(NodeHeap heap) {
+        clusterNameOf(heap).ifPresent(name -> clusterHeaps.put(name, heap));
+    }
+
+    private static Optional<String> clusterNameOf(NodeHeap heap) {
+        return Optional.of(heap.name()).filter(name -> name.contains("@") && ReservedNames.isOfCluster(name))
+                .map(ReservedNames::withoutSuffixes);
+    }
+
+    /// A view of the roots, parts and pieces of all lives of a cluster's name, the oldest first.
+    Set<NodeHeap> clusterHeaps(String name) {
+        return clusterHeaps.get(name);
     }
 
     Reply allocateExtent(NodeSession session, AllocateExtent request) throws RefusedException {
@@ -526,6 +545,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         index.remove(heap.root());
         ownNames.freed(heap.root());
         heapsByName.remove(heap.name());
+        clusterNameOf(heap).ifPresent(name -> clusterHeaps.remove(name, heap));
         heaps.remove(heap.id());
         List.copyOf(heap.spaces()).forEach(evict);
         reclaimable.remove(heap);

@@ -104,7 +104,7 @@ public final class NodeControl implements ControlLoop.Turns {
         }
         LeaseRules rules = new LeaseRules(memory, permissions, fabric.leaseBytesMax());
         servers = new Servers(options, fabric, memory, rules, loop);
-        authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, timerQueue);
+        authoriser = new EngineAuthoriser(options, epoch, fabric, memory, loop::tell, loop::run, timerQueue);
         memory.upkeep().whenWriterLeaves(authoriser::inspectSoon);
         memory.onIdentify(new UnusedLocks(memory, timerQueue, clock, wallClock)::opened);
         views = new ViewDesk(new ViewDesk.Host(options, setup.mapsReads, setup.systemClock, fabric, memory.memory(), loop::tell,
@@ -118,7 +118,8 @@ public final class NodeControl implements ControlLoop.Turns {
         sessions = new SessionTable(options, epoch, fabric, timerQueue, servers, memory, calls, ledger, closer, loop::tell);
         reports = new NodeReports(options, epoch, fabric.backing(), sessions, servers, memory);
         requests = new RequestDesk(options, sessions, new LeaseDesk(rules, options.maxTerm().toNanos()), memory, reports,
-                new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), views, wallClock, loop::run);
+                new Seals(memory, sessions, authoriser, fabric::atomics, timerQueue, clock), views,
+                new LookupDesk(memory, authoriser, permissions), wallClock, loop::run);
         connections = new ConnectionDesk(fabric, loop, sessions, servers, requests, calls, headroom, timerQueue, clock, closer);
         limits = new NodeLimits(options, sessions, calls, memory, ledger);
     }

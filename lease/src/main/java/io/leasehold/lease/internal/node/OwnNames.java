@@ -71,9 +71,14 @@ final class OwnNames {
         return page(from);
     }
 
+    /// Whether the name is the node's own, or is about to be.
+    boolean has(Target target) {
+        return exists.test(target) || claims.getOrDefault(target, false);
+    }
+
     NameOwner claim(NodeSession session, ClaimName claim) {
         Target target = new Target(claim.kind(), claim.name());
-        if (exists.test(target) || claims.getOrDefault(target, false)) {
+        if (has(target)) {
             return new NameOwner(true);
         }
         if (roster.hasPeers() || claims.containsKey(target) || existsInCluster.test(target)) {

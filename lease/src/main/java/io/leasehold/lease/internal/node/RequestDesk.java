@@ -45,8 +45,10 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Introduce;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseLock;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
@@ -107,6 +109,7 @@ final class RequestDesk {
     private final NodeReports reports;
     private final Seals seals;
     private final ViewDesk views;
+    private final LookupDesk lookups;
     // Requests for memory that is free, but was not zeroed yet, or that leases hold up which are about to end.
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
@@ -114,8 +117,9 @@ final class RequestDesk {
     }
 
     RequestDesk(NodeOptions options, SessionTable sessions, LeaseDesk leases, MemoryDesk memory, NodeReports reports, Seals seals,
-            ViewDesk views, InstantSource wallClock, Consumer<Runnable> controlThread) {
+            ViewDesk views, LookupDesk lookups, InstantSource wallClock, Consumer<Runnable> controlThread) {
         this.views = views;
+        this.lookups = lookups;
         this.wallClock = wallClock;
         this.controlThread = controlThread;
         this.reports = reports;
@@ -160,7 +164,7 @@ final class RequestDesk {
                 connection.flush();
             }
             case MoreKeys _, ReadRoster _, ReadStanding _, ReadPeers _, ListClients _, ReadWallClock _, ReadHeapUse _, ReadHolder _,
-                    Extend _ ->
+                    Extend _, LookUp _ ->
                 connection.send(requestId, answer(session, request));
             default -> {
                 if (connection.isNew(session, requestId)) {
@@ -309,6 +313,7 @@ final class RequestDesk {
                 case Introduce introduce -> memory.roster().introduce(session, introduce.listings());
                 case ClaimName claim -> memory.ownNames().claim(session, claim);
                 case View view -> views.serve(session, memory.findHeap(view.heap()), view);
+                case NameRequest named -> lookups.serve(session, named);
                 case Seal seal -> seals.seal(session, seal);
                 case Unseal unseal -> seals.unseal(session, unseal);
                 case Forward forward -> seals.forward(session, forward);

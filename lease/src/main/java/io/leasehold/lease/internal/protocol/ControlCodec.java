@@ -43,6 +43,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MemoryRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Notices;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -121,7 +122,7 @@ import java.util.UUID;
 /// | 26 | RemoveWriter | 154 | LockLeased |
 /// | 27 | AllocateAs | 155 | Extended |
 /// | 28 | RetireAs | 156 | Viewed |
-/// | 29 | CountUnregistered | | |
+/// | 29 | CountUnregistered | 157 | LookedUp |
 /// | 30 | BeginSweep | | |
 /// | 31 | RecallWriters | | |
 /// | 32 | MarkLive | | |
@@ -152,6 +153,10 @@ import java.util.UUID;
 /// | 57 | Extend | | |
 /// | 58 | View | | |
 /// | 59 | ReadHolder | | |
+/// | 60 | LookUp | | |
+/// | 61 | EnterName | | |
+/// | 62 | DestroyKind | | |
+/// | 63 | DestroyLife | | |
 ///
 /// A node drops the connection at an unknown opcode, so a client sends requests from 20 on only if the node offers their [Feature].
 public final class ControlCodec {
@@ -250,6 +255,7 @@ public final class ControlCodec {
             case KeyRequest request -> opcodeOfKeyRequest(request);
             case MemoryRequest request -> opcodeOfMemoryRequest(request);
             case AdminRequest request -> opcodeOfAdminRequest(request);
+            case NameRequest request -> LookupCodec.opcode(request);
             case ControlMessage.Reply reply -> ReplyCodec.opcode(reply);
             case Hello _ -> Opcode.HELLO;
             case Activate _ -> Opcode.ACTIVATE;
@@ -333,6 +339,7 @@ public final class ControlCodec {
             case KeyRequest grouped -> writeKeyRequest(grouped, writer);
             case MemoryRequest grouped -> writeMemoryRequest(grouped, writer);
             case AdminRequest grouped -> writeAdminRequest(grouped, writer);
+            case NameRequest grouped -> LookupCodec.write(grouped, writer);
             case Hello(UUID session, String principal, long epoch) -> writer.u64(session.getMostSignificantBits())
                     .u64(session.getLeastSignificantBits()).text(principal, NAME_BYTES_MAX).u64(epoch);
             case Activate(int index, int generation) -> writer.u32(index).u32(generation);
@@ -524,7 +531,7 @@ public final class ControlCodec {
             case Opcode.RECALL_WRITERS -> new RecallWriters(in.u64(), in.u64(), in.bool());
             case Opcode.MARK_LIVE -> new MarkLive(in.u64(), in.u64(), readRanges(RANGES_MAX, in));
             case Opcode.END_SWEEP -> new EndSweep(in.u64(), in.u64(), in.oneOf(SweepEnd.values(), WireCode::of));
-            default -> unknown(opcode);
+            default -> LookupCodec.read(opcode, in);
         };
     }
 

@@ -11,6 +11,8 @@ import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.names.RootWord;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 
@@ -34,6 +36,10 @@ public sealed interface ControlMessage {
 
     /// A request that inspects a node, changes its roster, or is a step of a move.
     sealed interface AdminRequest extends Request {
+    }
+
+    /// A request that does several steps on the name of a structure. It needs [Feature#LOOKUPS].
+    sealed interface NameRequest extends Request {
     }
 
     /// What a node may answer.
@@ -450,6 +456,55 @@ public sealed interface ControlMessage {
 
     /// Response to [ClaimName].
     record NameOwner(boolean isNode) implements Reply {
+    }
+
+    /// Asks for all that the node has under a name. If the name is free here, the node first creates all of `fresh`, or none of them.
+    /// It is carried out again when it is repeated.
+    ///
+    /// @param isOfCluster whether the name is the cluster's or the node's own
+    /// @param mustBeAlone whether a name of the node's own counts as free only while the node knows that it has no cluster
+    /// @param calls whether the engine of each heap is to admit the session, and promise it a handle
+    /// @param trailerBytes as of [io.leasehold.lease.internal.names.Inquiry#trailerBytes]
+    /// @param creation the request to the engine of each heap that is built
+    record LookUp(String name, boolean isOfCluster, boolean mustBeAlone, boolean calls, int trailerBytes, ByteBuffer creation,
+            List<NewHeap> fresh) implements NameRequest {
+    }
+
+    /// A heap of a [LookUp], whose name ends with `suffix`.
+    record NewHeap(String suffix, long rootBytes, boolean isBuilt, List<RootWord> words) {
+    }
+
+    /// Response to [LookUp]. It lists as many heaps as fit.
+    ///
+    /// @param hasOwnName whether the node has a heap or a claim of its own under a name that was looked up as the cluster's
+    /// @param word of the name's entry, or 0
+    record LookedUp(Standing standing, boolean hasPeers, boolean hasOwnName, long word, boolean isAgreed, boolean hasCreated,
+            List<SeenHeap> heaps) implements Reply {
+    }
+
+    /// A heap of a [LookedUp].
+    ///
+    /// @param handle the number that its engine has promised, or 0
+    /// @param nodeWord the node's word in the trailer of the root
+    record SeenHeap(String suffix, Heap heap, long handle, long nodeWord, List<RootWord> words) {
+    }
+
+    /// Gives the entry of a cluster's heap the word `word`, unless it has another than that or `expected`, or is leased.
+    ///
+    /// @param isAgreed whether the word counts once this registrar has it
+    record EnterName(String name, long expected, long word, boolean isAgreed) implements NameRequest {
+    }
+
+    /// Destroys a heap if it holds a `kind`, and is refused otherwise.
+    ///
+    /// @param word 0 for a name of the node's own, and else the word that leads to one life of the cluster's
+    /// @param kind as the resident engine calls it; empty for any that it knows
+    record DestroyKind(String name, long word, String kind) implements NameRequest {
+    }
+
+    /// Destroys all heaps of one life of a cluster's name, and frees the name's entry if that has `word`. It is refused if that entry is
+    /// leased.
+    record DestroyLife(String name, long word) implements NameRequest {
     }
 
     /// Takes a lock that no client holds or awaits: the node raises its token, and grants an exclusive lease on its first cell. It

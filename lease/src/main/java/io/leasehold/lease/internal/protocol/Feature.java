@@ -57,6 +57,8 @@ public enum Feature {
     LOCK_HOLDERS(23),
     /// The resident engine removes the expired entries of its maps by itself.
     EXPIRY(24),
+    /// The node opens, creates and destroys a structure by one request, and its engine promises handles.
+    LOOKUPS(26),
     /// The resident engine parks requests, and the node accepts a stream for them.
     PARKING(28),
     /// The resident engine clears a map, and reads or claims the key of a cache in one call.
@@ -74,7 +76,7 @@ public enum Feature {
         for (Feature feature : values()) {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
-                case RESIDENT, COMPLETE_CALLS, EXPIRY, PARKING, COMPOUND_CALLS -> hasEngine;
+                case RESIDENT, COMPLETE_CALLS, EXPIRY, LOOKUPS, PARKING, COMPOUND_CALLS -> hasEngine;
                 case STREAMS -> isSoftware;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;

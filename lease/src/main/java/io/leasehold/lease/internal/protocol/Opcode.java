@@ -61,6 +61,10 @@ final class Opcode {
     static final int EXTEND = 57;
     static final int VIEW = 58;
     static final int READ_HOLDER = 59;
+    static final int LOOK_UP = 60;
+    static final int ENTER_NAME = 61;
+    static final int DESTROY_KIND = 62;
+    static final int DESTROY_LIFE = 63;
 
     static final int FIRST_REPLY = 128;
     static final int WELCOME = 129;
@@ -91,6 +95,7 @@ final class Opcode {
     static final int LOCK_LEASED = 154;
     static final int EXTENDED = 155;
     static final int VIEWED = 156;
+    static final int LOOKED_UP = 157;
 
     private Opcode() {
     }

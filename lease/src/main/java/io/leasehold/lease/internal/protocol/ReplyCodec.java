@@ -34,6 +34,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.LeaseKey;
 import io.leasehold.lease.internal.protocol.ControlMessage.LockLeased;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookedUp;
 import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
 import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.Names;
@@ -89,6 +90,7 @@ final class ReplyCodec {
             case SideKey _ -> Opcode.SIDE_KEY;
             case Viewed _ -> Opcode.VIEWED;
             case Extended _ -> Opcode.EXTENDED;
+            case LookedUp _ -> Opcode.LOOKED_UP;
         };
     }
 
@@ -103,6 +105,7 @@ final class ReplyCodec {
                 keys.forEach(key -> writer.u64(key.lease()).u32(key.key()));
             }
             case Granted granted -> writeGranted(granted, writer);
+            case LookedUp found -> LookupCodec.write(found, writer);
             case Viewed view -> writer.text(view.socket(), NAME_BYTES_MAX).text(view.obstacle(), DETAIL_BYTES_MAX).bool(view.isGrowing())
                     .u32(view.files()).u64(view.layout()).u64(view.nodeNanos());
             case Extended(List<Long> previous) -> writeIds(previous, WORDS_MAX, "words", writer);
@@ -210,6 +213,7 @@ final class ReplyCodec {
             case Opcode.LOCK_LEASED -> new LockLeased(in.u64(), in.u64(), in.bool(), readGranted(in));
             case Opcode.HEAP_USE -> new HeapUse(HeapReportCodec.read(in));
             case Opcode.COUNT -> new Count(in.u32());
+            case Opcode.LOOKED_UP -> LookupCodec.read(opcode, in);
             default -> unknown(opcode);
         };
     }

@@ -54,6 +54,9 @@ public interface Resident {
         /// Whether serving such a request now would get it further than waiting. It changes nothing, and does not throw.
         boolean isReady(ByteBuffer request);
 
+        /// Draws the number of a handle that the first request with that number opens. Any thread may ask.
+        long promiseHandle();
+
         /// Whether the node may close it without a loss to its session.
         boolean isIdle();
 

@@ -24,6 +24,12 @@ public interface ResidentProvider {
     /// Whether a heap with such a root may need an [inspection][Resident#inspect] after a one-sided writer has left it.
     boolean isInspected(long rootBytes);
 
+    /// The kind of the finished structure whose root begins with these words; empty if it is none, or of a later format.
+    String kindOf(long[] root);
+
+    /// Whether the engine runs the operations of a heap whose root begins with these words.
+    boolean isServed(long[] root);
+
     /// A new instance of the provider on the class path, if there is one.
     static @Nullable ResidentProvider load() {
         return ServiceLoader.load(ResidentProvider.class, ResidentProvider.class.getClassLoader()).findFirst().orElse(null);

@@ -174,7 +174,7 @@ final class ControlCodecProperties {
     Arbitrary<ControlMessage> messages() {
         List<Arbitrary<ControlMessage>> all = cases(ControlMessage.class)
                 .map(type -> records(type).map(ControlMessage.class::cast)).toList();
-        assertThat(all).hasSize(87);
+        assertThat(all).hasSize(92);
         return Arbitraries.integers().between(0, all.size() - 1).flatMap(all::get);
     }
 
@@ -210,6 +210,8 @@ final class ControlCodecProperties {
             return Arbitraries.of(true, false).asGeneric();
         } else if (type == String.class) {
             return texts(ControlCodec.NAME_BYTES_MAX / 4).asGeneric();
+        } else if (type == ByteBuffer.class) {
+            return Arbitraries.bytes().array(byte[].class).ofMaxSize(20).map(ByteBuffer::wrap).asGeneric();
         } else if (type == UUID.class) {
             return Combinators.combine(Arbitraries.longs(), Arbitraries.longs()).as(UUID::new).asGeneric();
         } else if (type == Kind.class) {
@@ -225,6 +227,7 @@ final class ControlCodecProperties {
             Class<?> element = (Class<?>) ((ParameterizedType) generic).getActualTypeArguments()[0];
             return (element == Long.class ? values(Long.class, element) : records(element)).list()
                     .ofMaxSize(element == NameEntry.class ? ControlCodec.NAMES_MAX
+                            : element == ControlMessage.NewHeap.class || element == ControlMessage.SeenHeap.class ? 4
                             : element == Listing.class ? RosterCodec.LISTINGS_MAX
                             : element == HeapReport.Item.class ? HeapReportCodec.ITEMS_MAX
                             : element == Clients.Client.class ? ClientsCodec.CLIENTS_MAX : 20).asGeneric();

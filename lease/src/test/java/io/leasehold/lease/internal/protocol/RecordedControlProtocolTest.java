@@ -12,6 +12,7 @@ import io.leasehold.lease.NodeReport;
 import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.RootWord;
 import io.leasehold.lease.internal.protocol.ControlMessage.Acquire;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireAll;
 import io.leasehold.lease.internal.protocol.ControlMessage.AcquireIn;
@@ -72,6 +73,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.Upgrade;
 import io.leasehold.lease.internal.protocol.ControlMessage.Welcome;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -393,6 +395,27 @@ final class RecordedControlProtocolTest {
     void theRequestForTheHolderOfALockKeepsItsBytes() throws MalformedMessageException {
         assertRecorded(new ControlMessage.ReadHolder("a"), "044c3b00130000000807060504030201" + "010061");
         assertThat(Feature.decode(new byte[] {0, 0, -128})).containsExactly(Feature.LOCK_HOLDERS);
+    }
+
+    @Test
+    void lookupsKeepTheirBytes() throws MalformedMessageException {
+        List<RootWord> words = List.of(new RootWord(3, 4));
+        String word = "0100" + "03000000" + "0400000000000000";
+        assertRecorded(new ControlMessage.LookUp("a", true, false, true, 8, ByteBuffer.wrap(new byte[] {7}),
+                List.of(new ControlMessage.NewHeap("@", 2, true, words))), "044c3c00390000000807060504030201" + "010061" + "010001"
+                + "08000000" + "010007" + "0100" + "010040" + "0200000000000000" + "01" + word);
+        assertRecorded(new ControlMessage.EnterName("a", 1, 2, true),
+                "044c3d00240000000807060504030201" + "010061" + "0100000000000000" + "0200000000000000" + "01");
+        assertRecorded(new ControlMessage.DestroyKind("a", 1, "k"),
+                "044c3e001e0000000807060504030201" + "010061" + "0100000000000000" + "01006b");
+        assertRecorded(new ControlMessage.DestroyLife("a", 1), "044c3f001b0000000807060504030201" + "010061" + "0100000000000000");
+        assertRecorded(new ControlMessage.LookedUp(new ControlMessage.Standing(0, "", 0, false, 0, "", 0, new Listing(0, 0, false, "")),
+                true, false, 5, true, false,
+                List.of(new ControlMessage.SeenHeap("@", new ControlMessage.Heap(1, 2, 3, false), 6, 7, words))),
+                "044c9d00860000000807060504030201" + "00".repeat(46) + "0100" + "0500000000000000" + "0100" + "0100" + "010040"
+                        + "0100000000000000" + "0200000000000000" + "0300000000000000" + "00" + "0600000000000000" + "0700000000000000"
+                        + word);
+        assertThat(Feature.decode(new byte[] {0, 0, 0, 4})).containsExactly(Feature.LOOKUPS);
     }
 
     @Test

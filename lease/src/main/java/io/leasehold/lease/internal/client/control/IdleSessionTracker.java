@@ -34,6 +34,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ListClients;
 import io.leasehold.lease.internal.protocol.ControlMessage.ListNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.MarkLive;
 import io.leasehold.lease.internal.protocol.ControlMessage.MoreKeys;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenSide;
@@ -148,6 +149,7 @@ public final class IdleSessionTracker {
             case OpenHeap _, DestroyHeap _, DestroyHeapById _, AddWriter _, RemoveWriter _, AllocateAs _, RetireAs _ -> true;
             case CountUnregistered _, BeginSweep _, RecallWriters _, MarkLive _, EndSweep _ -> true;
             case WriteRoster _, Enrol _, Relist _, Seal _, Unseal _, Forward _, ListClients _, ReadWallClock _, ReadHeapUse _ -> true;
+            case NameRequest _ -> true;
             case Introduce _, ClaimName _, LeaseLock _, AwaitMemory _, Extend _, View _, ReadHolder _ -> true;
             default -> false;
         };

@@ -9,6 +9,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.client.control.IdleSessionTracker;
 import io.leasehold.lease.internal.client.control.SessionTimer;
 import io.leasehold.lease.internal.client.control.SessionlessQueries;
+import io.leasehold.lease.internal.client.control.StatedStanding;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
@@ -430,6 +431,11 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
     @Override
     public Roster roster() {
         return sessionRoster();
+    }
+
+    @Override
+    public boolean learnFrom(SessionCore core, Standing stated) {
+        return sessionRoster().learnFrom(core, new StatedStanding(core, stated)).isInformed();
     }
 
     private SessionRoster sessionRoster() {

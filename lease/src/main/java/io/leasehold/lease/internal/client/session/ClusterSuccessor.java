@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,6 +68,11 @@ final class ClusterSuccessor implements SessionNodes {
     @Override
     public Roster roster() {
         return origin.roster();
+    }
+
+    @Override
+    public boolean learnFrom(SessionCore core, Standing stated) {
+        return origin.learnFrom(core, stated);
     }
 
     @Override

@@ -137,10 +137,14 @@ public final class SessionLife {
         }).isPresent();
     }
 
+    /// As [#hasPeers], as far as the session knows. It asks nobody.
+    public boolean knowsOfPeers() {
+        return binding().filter(binding -> binding.members().hasPeersOf(first().node())).isPresent();
+    }
+
     /// As [#hasPeers], but it asks each run of the node only once.
     public boolean hadPeers() {
-        return askedEpoch != current().epoch() ? hasPeers()
-                : binding().filter(binding -> binding.members().hasPeersOf(first().node())).isPresent();
+        return askedEpoch != current().epoch() ? hasPeers() : knowsOfPeers();
     }
 
     private void askForPeers(KnownMembers members, SessionCore core) {

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,13 @@ public sealed interface SessionNodes extends AutoCloseable permits OneNode, Clus
 
     /// The members, if the session is connected to a cluster.
     default Roster roster() {
+        throw new IllegalStateException("the session is connected to one node, and has no roster");
+    }
+
+    /// Learns from what a node has just stated, as [Roster#compare] does, and returns whether the node is informed.
+    ///
+    /// @throws NodeUnavailableException if the session must take the node for down
+    default boolean learnFrom(SessionCore core, Standing stated) {
         throw new IllegalStateException("the session is connected to one node, and has no roster");
     }
 

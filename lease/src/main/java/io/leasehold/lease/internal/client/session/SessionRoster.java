@@ -176,7 +176,7 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
         return learnFrom(core, core);
     }
 
-    private ClusterBinding.Verdict learnFrom(SessionCore core, QueriedNode asked) {
+    ClusterBinding.Verdict learnFrom(SessionCore core, QueriedNode asked) {
         ClusterBinding.Verdict verdict = binding.learnFrom(asked);
         verdict.objection().ifPresent(objection -> {
             core.end(SessionState.End.UNREACHABLE, objection, null);

@@ -25,7 +25,9 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.lease.internal.time.TimerQueue.Timer;
+import io.leasehold.rdma.RdmaException;
 import io.leasehold.rdma.internal.shared.Threads;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -82,6 +84,7 @@ public final class EngineAuthoriser {
     private final Heaps heaps;
     private final Permissions permissions;
     private final Executor controlThread;
+    private final Executor controlThreadAtOnce;
     private final TimerQueue<Runnable> timerQueue;
     private final EngineChores.Host choresHost;
     private final Timer<Runnable> reviews = new Timer<>(this::review);
@@ -90,14 +93,16 @@ public final class EngineAuthoriser {
     private final Set<NodeHeap> viewed = new HashSet<>();
     private final Inspections inspections;
 
+    /// @param controlThreadAtOnce runs a task of the control thread itself without delay
     public EngineAuthoriser(NodeOptions options, long epoch, NodeFabric fabric, Heaps heaps, Executor controlThread,
-            TimerQueue<Runnable> timerQueue) {
+            Executor controlThreadAtOnce, TimerQueue<Runnable> timerQueue) {
         this.options = options;
         this.epoch = epoch;
         this.fabric = fabric;
         this.heaps = heaps;
         permissions = new Permissions(options.policy());
         this.controlThread = controlThread;
+        this.controlThreadAtOnce = controlThreadAtOnce;
         this.timerQueue = timerQueue;
         choresHost = new EngineChores.Host(controlThread,
                 MoreExecutors.newSequentialExecutor(Threads.upkeep("leasehold-node-chores")::start), timerQueue, heaps, options.clock(),
@@ -272,9 +277,41 @@ public final class EngineAuthoriser {
         }
     }
 
+    /// Admits the session, and returns the number of a handle that the engine promises it; 0 if the session may not call.
+    public long promiseHandle(NodeSession session, NodeHeap heap) {
+        EnginePermit permit = tryAdmit(session, heap);
+        return permit == null ? 0 : permit.promiseHandle();
+    }
+
+    /// Has the engine serve an update on this thread. The heap must be new, so that no other thread keeps its engine busy.
+    public void build(NodeSession session, NodeHeap heap, ByteBuffer request) {
+        if (tryAdmit(session, heap) != null) {
+            byte[] _ = of(session).respond(heap.id(), request, true);
+        }
+    }
+
+    private @Nullable EnginePermit tryAdmit(NodeSession session, NodeHeap heap) {
+        try {
+            admit(of(session), heap.id());
+        } catch (RdmaException _) {
+            // The session's first call reports that the device cannot serve it.
+        }
+        return of(session).find(heap.id());
+    }
+
+    /// Runs `action` while no engine changes the heap.
+    public void excluding(NodeHeap heap, Runnable action) {
+        Engine engine = engines.get(heap);
+        if (engine == null) {
+            action.run();
+        } else {
+            engine.residence.excluding(action);
+        }
+    }
+
     private Engine attach(ResidentProvider from, NodeHeap heap) {
         Atomics atomics = fabric.atomics();
-        EngineHeapLock residence = heap.openResidence(controlThread);
+        EngineHeapLock residence = heap.openResidence(controlThreadAtOnce);
         long firstAddress = from.firstAddress(options.node());
         EngineChores chores = new EngineChores(heap, residence, firstAddress, choresHost);
         ResidentMemory memory = new CheckedMemory(heap, residence, fabric.memory(), firstAddress, atomics, chores, options.clock());

@@ -184,6 +184,12 @@ final class EnginePermit implements EngineHeapLock.Guest {
         mayWrite = may && !heap.users().isSealed();
     }
 
+    /// See [Resident.Client#promiseHandle].
+    long promiseHandle() {
+        outlive(RESTING_REVIEWS);
+        return client.promiseHandle();
+    }
+
     /// Notes a review, and returns whether the session has not come back for long.
     boolean review() {
         reviewsSinceUpdate.updateAndGet(reviews -> Math.min(HANDLE_REVIEWS, reviews + 1));

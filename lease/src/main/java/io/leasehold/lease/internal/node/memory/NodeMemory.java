@@ -307,12 +307,12 @@ public final class NodeMemory {
         return word(allocation, 0);
     }
 
-    public long word(Allocation allocation, int offset) {
+    public long word(Allocation allocation, long offset) {
         return memory.get(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset() + offset);
     }
 
     /// Only for memory on which no client has a lease.
-    public void setWord(Allocation allocation, int offset, long word) {
+    public void setWord(Allocation allocation, long offset, long word) {
         memory.set(ValueLayout.JAVA_LONG_UNALIGNED, allocation.offset() + offset, word);
     }
 

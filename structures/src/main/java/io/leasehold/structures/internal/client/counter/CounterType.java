@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.client.type.HeapType;
 import io.leasehold.structures.internal.client.type.Heaps;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.format.counter.CounterRoot;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,8 @@ public record CounterType(String name, Root root) implements HeapType {
         return opener.open(Description.of(this, counter).withCapacity(Long.BYTES), settings, List.of(path),
                 (client, found) -> new CounterStore.Replicated(new ReplicatedBytes(client, found, settings)),
                 new Heaps.Use<CounterEngine, CounterStore>(Protection.STRUCTURE, _ -> newRootBytes(),
-                        memory -> CounterEngine.open(memory, counter, path, settings.timeout()), CounterEngine.Direct::new));
+                        memory -> CounterEngine.open(memory, counter, path, settings.timeout()), CounterEngine.Direct::new, path,
+                        () -> new byte[] {StructureCalls.COUNTER}));
     }
 
     @Override

@@ -105,6 +105,11 @@ public final class CallRoute {
     }
 
     private boolean tryOpen() {
+        long promised = memory.takePromisedHandle();
+        if (promised != 0) {
+            handle.set(promised);
+            return true;
+        }
         dialect.prepareOpen(memory);
         ByteBuffer results = call(ByteBuffer.allocate(2 + description.length).position(2).put(description), StructureCalls.OPEN, false);
         if (results == null) {

@@ -2,8 +2,11 @@ package io.leasehold.structures.internal.client.handle;
 
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.internal.names.HeapSighting;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.AccessPath;
+import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.LittleEndian;
@@ -12,6 +15,8 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +42,11 @@ public final class RootCalls {
                 ? new RootCalls((LeasedMemory) memory, caller) : NONE;
     }
 
+    /// Whether a handle will have the root of its structure served, at a node that offers lookups.
+    public static boolean areMade(Protection protection, AccessPath path, boolean hasStream) {
+        return protection == Protection.STRUCTURE && (path == AccessPath.CALLS || (path == AccessPath.AUTOMATIC && hasStream));
+    }
+
     /// The first [StructureCalls#ROOT_BYTES_MAX] of a finished root.
     public @Nullable MemorySegment read() {
         return finished(call(new byte[0]));
@@ -44,9 +54,40 @@ public final class RootCalls {
 
     /// As [#read], but the node first creates a missing structure by the `creation` of [StructureCalls], unless that is `null`.
     public @Nullable MemorySegment open(Supplier<byte @Nullable []> creation) {
+        MemorySegment seen = memory == null ? null : seenRoot(memory.rootHeap());
+        if (seen != null) {
+            return seen;
+        }
         MemorySegment root = tryCall(new byte[0]);
         byte[] image = root != null && finished(root) == null ? creation.get() : null;
         return finished(image == null ? root : tryCall(image));
+    }
+
+    /// The start of a finished root, if the lookup of its heap has brought that along.
+    public static @Nullable MemorySegment seenRoot(RemoteHeap heap) {
+        HeapSighting<RemoteHeap> seen = heap.sighting();
+        return seen == null ? null : seen.root();
+    }
+
+    /// Asks the engine of a heap that an earlier lookup has found served, which it is only while it exists and the session may read it.
+    ///
+    /// @param meanwhile runs while the request is in flight, and must not throw; `null` if there is nothing to do
+    /// @return the heap with a new sighting, or `null` if its name has to be looked up
+    public static @Nullable RemoteHeap reopen(RemoteHeap heap, LongSupplier clock, @Nullable Runnable meanwhile) {
+        if (!(heap.callerWhileConnected().orElse(null) instanceof ResidentCaller caller)) {
+            return null;
+        }
+        ByteBuffer request = ByteBuffer.allocate(2).put(StructureCalls.VERSION).put(StructureCalls.REOPEN);
+        ByteBuffer response;
+        if (meanwhile == null) {
+            response = caller.callEngine(StructureCalls.PROVIDER, request, false, CallRoute.CALL_TIMEOUT);
+        } else {
+            Supplier<ByteBuffer> sent = caller.beginEngineCall(StructureCalls.PROVIDER, request, false, CallRoute.CALL_TIMEOUT);
+            meanwhile.run();
+            response = sent.get();
+        }
+        return !CallRoute.isDone(response) ? null
+                : heap.seen(new HeapSighting<>(rootIn(response, 1 + Long.BYTES), 0, response.getLong(1), List.of(), clock));
     }
 
     /// Returns whether the map is now of a later format than that of 0.1.0.
@@ -73,8 +114,12 @@ public final class RootCalls {
         if (response == null || !CallRoute.isDone(response)) {
             return null;
         }
+        return rootIn(response, 1);
+    }
+
+    private static MemorySegment rootIn(ByteBuffer response, int at) {
         MemorySegment root = MemorySegment.ofArray(new long[StructureCalls.ROOT_BYTES_MAX / Long.BYTES]);
-        MemorySegment.copy(StructureCalls.arrayOf(response), 1, root, ValueLayout.JAVA_BYTE, 0, response.limit() - 1);
+        MemorySegment.copy(StructureCalls.arrayOf(response), at, root, ValueLayout.JAVA_BYTE, 0, response.limit() - at);
         return root;
     }
 

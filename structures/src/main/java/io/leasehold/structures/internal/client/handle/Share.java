@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.client.handle;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.MapMaker;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,8 +23,9 @@ public final class Share<S extends Share.Store> {
     private final String name;
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
-    /// Only the thread that opens the handle uses it.
+    // Only the thread that opens the handle uses these.
     private @Nullable Spec settings;
+    private @Nullable MemorySegment seenRoot;
 
     /// What a handle works through.
     public interface Store {
@@ -36,6 +38,16 @@ public final class Share<S extends Share.Store> {
     /// The open stores of one client.
     public static final class Table {
         private final ConcurrentMap<Object, Shared<?>> open = new MapMaker().weakValues().makeMap();
+        private final RecentHeaps recent;
+
+        public Table(RecentHeaps recent) {
+            this.recent = recent;
+        }
+
+        /// The heaps of these stores, and of earlier ones.
+        public RecentHeaps recent() {
+            return recent;
+        }
 
         /// Returns a share in the store of `key`, which must determine its type. Callers that race may each open one.
         @SuppressWarnings("unchecked")
@@ -75,6 +87,12 @@ public final class Share<S extends Share.Store> {
         return shared.store;
     }
 
+    /// Notes the start of the structure's root as this opening has seen it, and returns this share.
+    public Share<S> seeing(@Nullable MemorySegment root) {
+        seenRoot = root;
+        return this;
+    }
+
     /// Returns this share after a last step of opening, or closes it if that fails.
     public Share<S> after(Consumer<S> step) {
         try {
@@ -108,8 +126,13 @@ public final class Share<S extends Share.Store> {
 
     /// As [#after], for a step that has nothing to do if [the settings][#with] are known to fit.
     public Share<S> afterUnless(Predicate<Spec> fit, Consumer<S> step) {
+        return afterUnless(fit, _ -> false, step);
+    }
+
+    /// The same for a kind that may be unreplicated, and then has its settings in [its root][#seeing].
+    public Share<S> afterUnless(Predicate<Spec> fit, Predicate<MemorySegment> rootFits, Consumer<S> step) {
         return after(store -> {
-            if (settings == null || !fit.test(settings)) {
+            if ((settings == null || !fit.test(settings)) && (seenRoot == null || !rootFits.test(seenRoot))) {
                 step.accept(store);
             }
         });

@@ -38,7 +38,8 @@ public record CacheType(String name, Root root) implements HeapType {
                 (_, _) -> {
                     throw new AssertionError("no replicated structure is a cache");
                 }, new MapOpening<>(codecs, options, path, 0, new WantedTraits(stated)))
-                .after(store -> ((UnreplicatedMap<K, V>) store).configure(stated));
+                .afterUnless(_ -> false, root -> stated.applyTo(MapTraits.read(root)).equals(MapTraits.read(root)),
+                        store -> ((UnreplicatedMap<K, V>) store).configure(stated));
     }
 
     /// The statistics of the caches at one node, with the partitions of each added up. It creates nothing.

@@ -5,45 +5,53 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.Blueprint;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Replaceable;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.map.called.MapCalls;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.partitioned.NewTable;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionMover;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionTable;
 import io.leasehold.structures.internal.client.map.partitioned.PartitionedMap;
 import io.leasehold.structures.internal.client.map.partitioned.TableImage;
+import io.leasehold.structures.internal.client.map.partitioned.TablePlan;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.state.MapContext;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.client.map.store.ReopeningMap;
 import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
+import io.leasehold.structures.internal.client.type.BuildingSite;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.Heaps;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.client.type.ShareKey;
 import io.leasehold.structures.internal.format.map.CacheSettings;
+import io.leasehold.structures.internal.format.map.MapPlan;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.map.NewMap;
+import io.leasehold.structures.internal.value.CodecName;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Opens an unreplicated map in the layout that it has, and chooses the layout of a new one.
 record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath path, long expectedSize, WantedTraits traits)
         implements Opener.Unreplicated<MapStore<K, V>> {
     private Heaps.Use<MapEngine<K, V>, MapStore<K, V>> use(String name) {
         return new Heaps.Use<>(options.protection(), this::rootBytes, memory -> {
-            NewMap fresh = new NewMap(expectedSize, OptionalInt.empty(), traits.ofNewMap());
+            NewMap fresh = freshMap();
             if (fresh.traits().isManaged()) {
                 CallLink.requireEngine(memory);
             }
@@ -53,6 +61,28 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
             engine.configure(again);
             return engine;
         }, DirectMap::new);
+    }
+
+    @Override
+    public boolean calls(boolean hasStream) {
+        return RootCalls.areMade(options.protection(), path, hasStream);
+    }
+
+    @Override
+    public @Nullable Blueprint blueprint(BuildingSite site, Description wanted, HandleSettings settings) {
+        wanted.codecs().forEach(CodecName::check);
+        long rootBytes = rootBytes(site.now());
+        if (!site.now().isOfCluster()) {
+            return settings.partitions() > 1 ? null : site.oneHeap(rootBytes, () -> MapCalls.creationOf(MapPlan.in(rootBytes, site.random(),
+                    options, codecs.keys().name(), codecs.values().name(), freshMap())));
+        }
+        Blueprint partitioned = !site.calls() || !isToBePartitioned(site.now(), settings) ? null
+                : new TablePlan(site, options, wanted.codecs(), freshMap()).blueprint(rootBytes, settings.partitions());
+        return partitioned != null ? partitioned : site.oneHeap(rootBytes, () -> null);
+    }
+
+    private NewMap freshMap() {
+        return new NewMap(expectedSize, OptionalInt.empty(), traits.ofNewMap());
     }
 
     /// Only a node that offers upkeep lets the directory move out of the root.
@@ -86,18 +116,18 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
             }
             return next;
         };
-        return heaps.onHeap(wanted, settings.timeout(), use(name), heap -> heaps.opener().shares().of(
+        return heaps.onHeap(wanted, settings.timeout(), use(name), heap -> heaps.opener().shares().<MapStore<K, V>>of(
                 new ShareKey(name, List.of(isOfCluster ? PartitionTable.localName(heap) : heap, wanted, settings, shared)), name, () -> {
                     UnreplicatedMap<K, V> first = store(heaps, heap, wanted, settings);
                     return settings.recreates() ? new ReopeningMap<>(new Replaceable<>(first, reopen)) : first;
-                }));
+                }).seeing(TableImage.latestSeen(heap)));
     }
 
     private UnreplicatedMap<K, V> store(Heaps heaps, RemoteHeap heap, Description wanted, HandleSettings settings) {
         if (!heaps.opener().session().isOfCluster()) {
             return new DirectMap<>(heaps.attach(wanted, settings.timeout(), use(wanted.name()), heap));
         }
-        TableImage image = TableImage.read(heap);
+        TableImage image = TableImage.seen(heap).orElseGet(() -> TableImage.read(heap));
         if (image.isBlank()) {
             image = create(heaps.opener(), heap, wanted, settings).orElse(image);
         }
@@ -116,15 +146,19 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 traits.accept(wanted.name(), found));
     }
 
-    /// Returns nothing if the map is to have no partitions. By default they would keep it from filling a very large cluster.
+    /// By default partitions would keep a map from filling a very large cluster.
+    private boolean isToBePartitioned(Session session, HandleSettings settings) {
+        return settings.partitions() > 0 || traits.ofNewMap().isManaged() || (settings.partitions() != HandleSettings.UNPARTITIONED
+                && options.protection() != Protection.NONE && session.nodes().size() <= HandleSettings.PARTITIONS_MAX);
+    }
+
+    /// Returns nothing if the map is to have no partitions.
     private Optional<TableImage> create(Opener opener, RemoteHeap root, Description wanted, HandleSettings settings) {
-        boolean isAskedFor = settings.partitions() > 0 || traits.ofNewMap().isManaged();
-        if (!isAskedFor && (settings.partitions() == HandleSettings.UNPARTITIONED || options.protection() == Protection.NONE
-                || opener.session().nodes().size() > HandleSettings.PARTITIONS_MAX)) {
+        if (!isToBePartitioned(opener.session(), settings)) {
             return Optional.empty();
         }
         NewTable table = new NewTable(opener.session().successor(Duration.ZERO), root, opener.pacing().random());
-        List<Integer> nodes = table.nodes();
+        List<Integer> nodes = NewTable.nodes(table.now());
         Preconditions.checkArgument(settings.partitions() <= 1 || !nodes.isEmpty(),
                 "'%s' was not created: partitions need replicas, or nodes that are all newer than 0.2.0", wanted.name());
         return nodes.isEmpty() ? Optional.empty()

@@ -16,6 +16,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RemoteAddress;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.HeapSighting;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
@@ -178,6 +179,12 @@ public final class LeasedMemory implements HeapMemory {
     public @Nullable ResidentCaller caller() {
         return protection == Protection.STRUCTURE && heap.callerWhileConnected().orElse(null) instanceof ResidentCaller caller
                 ? caller : null;
+    }
+
+    /// See [HeapSighting#takeHandle].
+    public long takePromisedHandle() {
+        HeapSighting<RemoteHeap> seen = heap.sighting();
+        return seen == null ? 0 : seen.takeHandle();
     }
 
     /// Notes that it is no longer [bare][#isBare()].

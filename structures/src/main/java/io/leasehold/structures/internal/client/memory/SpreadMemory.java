@@ -10,6 +10,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.HeapSighting;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
@@ -101,7 +102,8 @@ public final class SpreadMemory implements HeapMemory {
     /// Lists the root's own node among the parts, unless another client has. Whoever opens the structure calls this first.
     public void admitRoot() {
         long epoch = session.on(node()).epoch();
-        if (!isAdmitted(node(), epoch)) {
+        HeapSighting<RemoteHeap> seen = heap.sighting();
+        if ((seen == null || seen.nodeWord() != epoch) && !isAdmitted(node(), epoch)) {
             admit(node(), epoch);
         }
     }

@@ -6,6 +6,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.QueueOptions;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
+import io.leasehold.structures.internal.client.queue.called.CalledQueue;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.HeapType;
@@ -47,13 +48,19 @@ public record QueueType(String name, Root root) implements HeapType {
         Description wanted = describe(queue, QueueShape.of(options, codec));
         return opener.<QueueStore<E>>open(wanted, settings.with(QueueRoot.limitOf(options)).readingSettings(stated.mayChange()),
                 List.of(codec, options, path, stated), (client, found) -> new ReplicatedQueue<>(client, found, codec, options, stated),
-                new Heaps.Use<>(options.protection(), _ -> newRootBytes(), engines, calls -> new DirectQueue<>(calls, options.timeout())))
-                .afterUnless(told -> told.with(ReplicatedQueue.changeTo(stated)).equals(told), store -> {
+                new Heaps.Use<>(options.protection(), _ -> newRootBytes(), engines, calls -> new DirectQueue<>(calls, options.timeout()),
+                        path, () -> CalledQueue.creationOf(QueueShape.of(options, codec))))
+                .afterUnless(told -> told.with(ReplicatedQueue.changeTo(stated)).equals(told),
+                        root -> !stated.mayChange() || hasStated(queue, QueueShape.decode(queue, root), stated), store -> {
                     // A store that other handles share may have been opened before a change.
                     if (stated.mayChange() && last.get() == null) {
                         store.configure(queue, stated);
                     }
                 });
+    }
+
+    private static boolean hasStated(String queue, QueueShape stored, QueueShape.Wanted stated) {
+        return stated.applyTo(queue, stored).equals(stored);
     }
 
     @Override

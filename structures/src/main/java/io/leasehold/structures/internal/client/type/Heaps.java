@@ -12,14 +12,18 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.Blueprint;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.handle.AttachmentFactory;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.client.handle.RecentHeaps;
 import io.leasehold.structures.internal.client.handle.RecreatingCalls;
 import io.leasehold.structures.internal.client.handle.Replaceable;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.memory.Memory;
@@ -33,20 +37,44 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Opens, recognises and destroys the structures that live in heaps. A kind opens and destroys its own structures, and no others.
-public record Heaps(Opener opener) {
+///
+/// @param found the heap that a lookup has just found under the name that is being opened
+public record Heaps(Opener opener, @Nullable RemoteHeap found) {
     private static final String FOREIGN = "heap of another use";
 
     /// How a handle works in a heap.
     ///
     /// @param rootBytes the length of a new root at the nodes of a session; one that exists may be shorter
     /// @param engine reads or creates the root
+    /// @param creation as of `StructureCalls`, or `null` if the node's engine cannot create the structure
     public record Use<E extends Engine<E>, S extends Share.Store>(Protection protection, ToLongFunction<Session> rootBytes,
-            Function<Memory, E> engine, Function<EngineRunner<E>, S> store) implements Opener.Unreplicated<S> {
+            Function<Memory, E> engine, Function<EngineRunner<E>, S> store, AccessPath path, Supplier<byte @Nullable []> creation)
+            implements Opener.Unreplicated<S> {
+
+        /// For a kind that the node's engine does not know.
+        public Use(Protection protection, ToLongFunction<Session> rootBytes, Function<Memory, E> engine,
+                Function<EngineRunner<E>, S> store) {
+            this(protection, rootBytes, engine, store, AccessPath.ONE_SIDED, () -> null);
+        }
+
+        @Override
+        public boolean calls(boolean hasStream) {
+            return RootCalls.areMade(protection, path, hasStream);
+        }
+
+        @Override
+        public Blueprint blueprint(BuildingSite site, Description wanted, HandleSettings settings) {
+            return site.oneHeap(rootBytes.applyAsLong(site.now()), creation);
+        }
         @Override
         public Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options) {
             return heaps.open(wanted, settings, options, this);
@@ -64,11 +92,11 @@ public record Heaps(Opener opener) {
             return use.store.apply(!settings.recreates() ? first : new RecreatingCalls<>(new Replaceable<>(first, (gone, cause) -> {
                 Heaps home = again(wanted.name(), timeout);
                 home.discard(wanted.name(), timeout, gone.heapName(), cause);
-                Handle<E> next = home.onHeapAgain(wanted, timeout, use, found -> home.attach(wanted, timeout, use, found));
+                Handle<E> next = home.onHeapAgain(wanted, timeout, use, anew -> home.attach(wanted, timeout, use, anew));
                 gone.abandon();
                 return next;
             })));
-        }));
+        }).seeing(RootCalls.seenRoot(heap)));
     }
 
     public <E extends Engine<E>> Handle<E> attach(Description wanted, TimeLimit timeout, Use<E, ?> use, RemoteHeap heap) {
@@ -86,12 +114,14 @@ public record Heaps(Opener opener) {
     public <T> T onHeap(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
         Retry.Policy policy = (failure, deadline) -> failure instanceof LeaseConflictException
                 ? failure.getCause() instanceof NoSuchNameException : Retry.REPEATABLE.retries(failure, deadline);
+        AtomicReference<@Nullable RemoteHeap> untried = new AtomicReference<>(found);
         return opener.connected("opening '" + wanted.name() + "'", timeout, policy, now -> {
+            RemoteHeap known = untried.getAndSet(null);
             if (!opener.creates()) {
-                return step.apply(now.openHeap(wanted.name()));
+                return step.apply(known != null ? known : now.openHeap(wanted.name()));
             }
             try {
-                return step.apply(openHeap(now, wanted, use.rootBytes.applyAsLong(now)));
+                return step.apply(known != null ? known : openHeap(now, wanted, use.rootBytes.applyAsLong(now)));
             } catch (NoSuchNameException e) {
                 throw LeaseConflictException.of("other clients keep destroying it", e);
             }
@@ -101,7 +131,7 @@ public record Heaps(Opener opener) {
     /// Where a structure that is gone is to be opened again. Its node may have learned of a cluster meanwhile.
     public Heaps again(String name, TimeLimit timeout) {
         Opener referrer = opener.referrer();
-        return referrer == null ? this : referrer.claim(AccessPolicy.Kind.HEAP, name, timeout).heaps();
+        return referrer == null ? opener.heaps() : referrer.claim(AccessPolicy.Kind.HEAP, name, timeout).heaps();
     }
 
     /// As [#onHeap], for a handle whose structure is gone. A replicated one that has taken the name would hide the new one from all others.
@@ -118,11 +148,15 @@ public record Heaps(Opener opener) {
             return now.openHeap(wanted.name(), rootBytes + trailerBytes());
         } catch (NoSuchNameException _) {
             RemoteHeap shorter = now.openHeap(wanted.name());
-            if (shorter.rootBytes() - trailerBytes() < rootOf(wanted).bytes().lowerEndpoint()) {
+            if (!isLongEnough(wanted, shorter)) {
                 wanted.requireKind(typeOf(shorter, header(shorter)).map(HeapType::noun).orElse(FOREIGN), "");
             }
             return shorter;
         }
+    }
+
+    boolean isLongEnough(Description wanted, RemoteHeap heap) {
+        return heap.rootBytes() - trailerBytes() >= rootOf(wanted).bytes().lowerEndpoint();
     }
 
     private static HeapType.Root rootOf(Description wanted) {
@@ -148,11 +182,22 @@ public record Heaps(Opener opener) {
     ///
     /// @throws IllegalArgumentException if it is of another kind
     void destroy(HeapType type, String name) {
-        opener.destroying(name, TimeLimit.DEFAULT, now -> now.destroyHeap(name, heap -> {
+        Consumer<RemoteHeap> check = heap -> {
             MemorySegment header = header(heap);
-            String found = typeOf(heap, header).map(HeapType::noun).orElse(firstWord(header) == 0 ? FOREIGN : type.noun());
-            Description.of(type, name).requireKind(found, "; nothing was destroyed");
-        }));
+            String kind = typeOf(heap, header).map(HeapType::noun).orElse(firstWord(header) == 0 ? FOREIGN : type.noun());
+            Description.of(type, name).requireKind(kind, "; nothing was destroyed");
+        };
+        opener.destroying(name, TimeLimit.DEFAULT, now -> {
+            if (!now.isOfCluster() || !tryDestroy(now, type.name(), name, check)) {
+                now.destroyHeap(name, check);
+            }
+        });
+    }
+
+    /// See [Session#tryDestroy].
+    boolean tryDestroy(Session now, String kind, String name, Consumer<RemoteHeap> check) {
+        RecentHeaps.Recent recent = opener.shares().recent().remove(name);
+        return now.tryDestroy(name, kind, recent != null && recent.isOfCluster() ? recent.heap() : null, check);
     }
 
     /// Describes the structure in a heap, unless it is unfinished, damaged, or only a part of a cluster's.

@@ -5,9 +5,11 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.Blueprint;
 import io.leasehold.structures.internal.client.cluster.Acquaintance;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.handle.Connection;
+import io.leasehold.structures.internal.client.handle.RecentHeaps;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -36,10 +38,16 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
+
+        /// See [Inquiry#calls].
+        boolean calls(boolean hasStream);
+
+        /// See [Inquiry#blueprint].
+        @Nullable Blueprint blueprint(BuildingSite site, Description wanted, HandleSettings settings);
     }
 
     public Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types) {
-        this(connection, pacing, types, new Share.Table(), new Acquaintance(connection, pacing), false, true, null);
+        this(connection, pacing, types, new Share.Table(new RecentHeaps()), new Acquaintance(connection, pacing), false, true, null);
     }
 
     public Opener joiningCluster() {
@@ -47,7 +55,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
     }
 
     public Opener existingOnly() {
-        return new Opener(connection, pacing, types, new Share.Table(), acquaintance, joinsCluster, false, null);
+        return new Opener(connection, pacing, types, new Share.Table(shares.recent()), acquaintance, joinsCluster, false, null);
     }
 
     boolean mayJoin() {
@@ -124,7 +132,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
     }
 
     public Heaps heaps() {
-        return new Heaps(this);
+        return new Heaps(this, null);
     }
 
     /// The catalogue, if the nodes are durable.
@@ -143,8 +151,11 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
         Preconditions.checkArgument(replicas == 0 || session().isDurable(), "'%s' needs %s durable nodes, and the client's node is not"
                 + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
         Replication catalogue = replication(settings.timeout()).orElse(null);
-        Structure found = catalogue == null ? null
-                : (settings.recreates() || !creates ? catalogue.find(name, settings) : catalogue.open(wanted, settings)).orElse(null);
+        ListedName listed = catalogue == null ? null : new ListedName(
+                () -> settings.recreates() || !creates ? catalogue.find(name, settings) : catalogue.open(wanted, settings));
+        Heaps home = listed == null || plain == null || replicas > 0 || acquaintance.lastSeen(name).isPresent() ? null
+                : new NameLookup(this, wanted, settings, plain, listed).find();
+        Structure found = listed == null ? null : listed.get();
         if (found != null) {
             wanted.require(recognise(found.spec()));
         }
@@ -159,10 +170,13 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
         if (plain == null || replicas > 0) {
             throw NoSuchNameException.of(noReplicated(wanted.type(), name) + (creates ? "; replicas(…) creates it" : ""), null);
         }
-        if (catalogue != null) {
-            awaitRoster(catalogue.client().peers().layout(), settings.timeout());
+        if (home == null) {
+            if (catalogue != null) {
+                awaitRoster(catalogue.client().peers().layout(), settings.timeout());
+            }
+            home = new NameLookup(this, wanted, settings, plain, null).find();
         }
-        return plain.open(claim(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
+        return plain.open(home != null ? home : claim(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
     }
 
     public Description recognise(Spec spec) {
@@ -177,7 +191,17 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
         if (!(type instanceof HeapType)) {
             throw NoSuchNameException.of(noReplicated(type, name), null);
         }
-        type.destroy(home(AccessPolicy.Kind.HEAP, name, TimeLimit.DEFAULT), name);
+        if (session().isOfCluster() || !tryDestroy(type.name(), name)) {
+            type.destroy(home(AccessPolicy.Kind.HEAP, name, TimeLimit.DEFAULT), name);
+        }
+    }
+
+    /// Has the nodes destroy the unreplicated structure in the heap `name` if it is a `kind`, and returns whether they have.
+    ///
+    /// @param kind empty for any
+    public boolean tryDestroy(String kind, String name) {
+        return !(mayJoin() && session().knowsOfPeers()) && connected("destroying '" + name + "'", TimeLimit.DEFAULT, Retry.AT_MOST_ONCE,
+                now -> heaps().tryDestroy(now, kind, name, _ -> { }));
     }
 
     private boolean destroyReplicated(StructureType type, String name) {
@@ -201,7 +225,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
     }
 
     /// Applies `step` to a session that is open, and waits for one up to `timeout`.
-    public <T> T connected(String what, TimeLimit timeout, Retry.Policy policy, Function<Session, T> step) {
+    public <T extends @Nullable Object> T connected(String what, TimeLimit timeout, Retry.Policy policy, Function<Session, T> step) {
         Session own = session();
         return new Retry(what, timeout, pacing).run(policy, () -> step.apply(own.successor(Duration.ZERO)));
     }

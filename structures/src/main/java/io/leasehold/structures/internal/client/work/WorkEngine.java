@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.handle.Engine;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
 import io.leasehold.structures.internal.format.work.WorkRoot;
@@ -20,6 +21,7 @@ import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -61,7 +63,16 @@ record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeo
     ///
     /// @param fresh the shape of a queue that is new
     WorkShape open(String name, WorkShape fresh, WorkShape.Wanted stated) {
-        WorkShape found = WorkRoot.open(memory, name, fresh, timeout);
+        return configure(name, WorkRoot.open(memory, name, fresh, timeout), stated);
+    }
+
+    /// As [#open], for the first attachment, whose lookup may have brought the root along.
+    WorkShape openSeen(String name, WorkShape fresh, WorkShape.Wanted stated) {
+        MemorySegment root = RootCalls.seenRoot(memory.rootHeap());
+        return root == null ? open(name, fresh, stated) : configure(name, WorkRoot.decode(name, root), stated);
+    }
+
+    private WorkShape configure(String name, WorkShape found, WorkShape.Wanted stated) {
         Preconditions.checkArgument(found.codec().equals(stated.codec()), "'%s' has the codec '%s'", name, found.codec());
         if (stated.or(found).equals(found)) {
             return found;

@@ -1,6 +1,8 @@
 package io.leasehold.structures.internal.client.work;
 
 import com.google.common.collect.Range;
+import com.google.common.primitives.Bytes;
+import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.handle.Share;
@@ -13,6 +15,7 @@ import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -41,15 +44,17 @@ public record WorkQueueType(String name, Root root) implements HeapType {
         AtomicReference<WorkShape> shape = new AtomicReference<>(wanted.orDefaults());
         Function<Memory, WorkEngine> engines = memory -> {
             WorkEngine engine = WorkEngine.of(memory, what, settings.timeout());
-            shape.set(engine.open(queue, Objects.requireNonNull(shape.get()), wanted));
+            shape.set(engine.openSeen(queue, Objects.requireNonNull(shape.get()), wanted));
             return engine;
         };
         // Queries go through the log, so that they see what has fallen due.
         return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings.readingSettings(wanted.mayChange()), List.of(wanted),
                 (client, found) -> new ReplicatedWork(new ObjectStore(client, found, false), what),
                 new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines,
-                        calls -> new WorkEngine.Store(calls, queue, Objects.requireNonNull(shape.get()))))
-                .afterUnless(told -> told.with(wanted.change()).equals(told), store -> {
+                        calls -> new WorkEngine.Store(calls, queue, Objects.requireNonNull(shape.get())), AccessPath.CALLS,
+                        () -> Bytes.concat(new byte[] {StructureCalls.WORK_QUEUE}, WorkRoot.image(wanted.orDefaults()))))
+                .afterUnless(told -> told.with(wanted.change()).equals(told),
+                        root -> wanted.or(WorkRoot.decode(queue, root)).equals(WorkRoot.decode(queue, root)), store -> {
                     if (wanted.mayChange()) {
                         store.configure(wanted);
                     }

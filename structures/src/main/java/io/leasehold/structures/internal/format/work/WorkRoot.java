@@ -56,6 +56,11 @@ public final class WorkRoot {
         }
     }
 
+    /// The root of a new queue.
+    public static byte[] image(WorkShape shape) {
+        return ByteBuffer.allocate(BYTES).putLong(Long.reverseBytes(FORMAT)).put(SHAPE_OFFSET, encode(shape)).array();
+    }
+
     private static byte[] encode(WorkShape shape) {
         return Arrays.copyOf(new Encoder().bytes(shape.encode(new Encoder()).toBytes()).toBytes(), BYTES - SHAPE_OFFSET);
     }

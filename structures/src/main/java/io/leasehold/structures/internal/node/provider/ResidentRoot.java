@@ -9,6 +9,8 @@ import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.queue.SegmentLayout;
+import io.leasehold.structures.internal.format.work.WorkRoot;
+import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.node.map.ResidentDirectory;
 import io.leasehold.structures.internal.protocol.call.DeclineCodec;
@@ -71,6 +73,7 @@ record ResidentRoot(ResidentMemory memory) {
         switch (creation.get()) {
             case StructureCalls.MAP -> createMap(creation.get(), image(creation, MapRoot.HEADER_BYTES));
             case StructureCalls.QUEUE -> createQueue(image(creation, QueueShape.ROOT_BYTES));
+            case StructureCalls.WORK_QUEUE -> createWorkQueue(image(creation, WorkRoot.BYTES));
             case StructureCalls.COUNTER -> {
                 if (isFree(CounterRoot.BYTES)) {
                     memory.compareAndSet(memory.root(), 0, CounterRoot.FORMAT);
@@ -128,6 +131,13 @@ record ResidentRoot(ResidentMemory memory) {
         if (segment != 0) {
             write(segment, layout.image(0, 0));
             shape.encode(root, SegmentLayout.pointer(0, segment));
+            finish(root);
+        }
+    }
+
+    private void createWorkQueue(MemorySegment root) {
+        WorkShape _ = WorkRoot.decode(memory.name(), root);
+        if (isFree(WorkRoot.BYTES)) {
             finish(root);
         }
     }

@@ -23,15 +23,20 @@ final class ServedClient implements Resident.Client {
 
     private final ServedStructure structure;
     private final AtomicLong numbers;
+    private final AtomicLong promises;
     private final Payer caller;
     private volatile Lanes[] handles = {};
     private long uses;
+    /// A promised handle with a higher number has never been open for this session, so no update of it can have run.
+    private long spentNumber;
     private boolean isClosed;
 
-    ServedClient(ServedStructure structure, AtomicLong numbers, Payer caller) {
+    ServedClient(ServedStructure structure, AtomicLong numbers, AtomicLong promises, Payer caller) {
         this.structure = structure;
         this.numbers = numbers;
         this.caller = caller;
+        this.promises = promises;
+        spentNumber = promises.get();
     }
 
     @Override
@@ -54,6 +59,11 @@ final class ServedClient implements Resident.Client {
             open(request, response);
             return;
         }
+        if (type == StructureCalls.REOPEN) {
+            byte[] root = structure.root.read();
+            response.room(1 + Long.BYTES + root.length).put(StructureCalls.DONE).putLong(promiseHandle()).put(root);
+            return;
+        }
         if (type == StructureCalls.ROOT) {
             structure.root.serve(request, mayWrite, response);
             return;
@@ -63,7 +73,7 @@ final class ServedClient implements Resident.Client {
             return;
         }
         long number = request.getLong();
-        Lanes handle = find(number);
+        Lanes handle = findOrOpen(number);
         if (type == StructureCalls.QUERY && (handle != null || (number == 0 && structure.openAsStored()))) {
             structure.query(request, caller, response);
         } else if (handle == null) {
@@ -79,7 +89,28 @@ final class ServedClient implements Resident.Client {
         }
     }
 
+    private @Nullable Lanes findOrOpen(long number) {
+        Lanes handle = find(number);
+        return handle == null && number > spentNumber && number <= promises.get() && structure.openAsStored() ? add(number) : handle;
+    }
+
+    @Override
+    public long promiseHandle() {
+        return promises.incrementAndGet();
+    }
+
+    private Lanes add(long number) {
+        if (handles.length == HANDLES_MAX) {
+            remove(Collections.min(Arrays.asList(handles), Comparator.comparingLong(handle -> handle.lastUse)));
+        }
+        Lanes opened = new Lanes(number, caller, structure.name());
+        opened.lastUse = ++uses;
+        handles = ObjectArrays.concat(handles, opened);
+        return opened;
+    }
+
     private void remove(Lanes handle) {
+        spentNumber = Math.max(spentNumber, handle.handle);
         handle.close();
         handles = Arrays.stream(handles).filter(other -> !other.equals(handle)).toArray(Lanes[]::new);
     }
@@ -130,12 +161,7 @@ final class ServedClient implements Resident.Client {
 
     private void open(ByteBuffer description, GrowingBuffer response) {
         if (structure.open(description)) {
-            if (handles.length == HANDLES_MAX) {
-                remove(Collections.min(Arrays.asList(handles), Comparator.comparingLong(handle -> handle.lastUse)));
-            }
-            Lanes opened = new Lanes(numbers.incrementAndGet(), caller, structure.name());
-            opened.lastUse = ++uses;
-            handles = ObjectArrays.concat(handles, opened);
+            Lanes opened = add(numbers.incrementAndGet());
             response.room(1 + Long.BYTES).put(StructureCalls.DONE).putLong(opened.handle);
         } else {
             response.room(1).put(StructureCalls.DECLINED);

@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.counter.CounterRoot;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.queue.QueueService;
 import io.leasehold.structures.internal.node.work.WorkService;
@@ -103,7 +104,7 @@ final class ServedStructure implements Resident {
         try {
             return service != null || open(ByteBuffer.wrap(storedDescription()));
         } catch (Declined | IllegalArgumentException e) {
-            LOG.log(Level.DEBUG, "the root of ''{0}'' describes no map, queue or counter: {1}", memory.name(), e);
+            LOG.log(Level.DEBUG, "the root of ''{0}'' describes no structure: {1}", memory.name(), e);
             return false;
         }
     }
@@ -112,6 +113,9 @@ final class ServedStructure implements Resident {
         long format = memory.word(memory.root());
         if (format == CounterRoot.FORMAT) {
             return StructureCalls.describe(StructureCalls.COUNTER);
+        }
+        if (format == WorkRoot.FORMAT) {
+            return StructureCalls.describe(StructureCalls.WORK_QUEUE);
         }
         boolean isQueue = format == QueueShape.FORMAT || format == QueueShape.UPGRADED_FORMAT;
         MemorySegment header = MemorySegment.ofArray(Arrays.copyOf(root.read(), StructureCalls.ROOT_BYTES_MAX));

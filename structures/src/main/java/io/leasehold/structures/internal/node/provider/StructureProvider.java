@@ -3,10 +3,15 @@ package io.leasehold.structures.internal.node.provider;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
+import io.leasehold.structures.internal.format.counter.CounterRoot;
 import io.leasehold.structures.internal.format.map.HashBits;
 import io.leasehold.structures.internal.format.map.MapRoot;
+import io.leasehold.structures.internal.format.map.MapTraits;
+import io.leasehold.structures.internal.format.queue.QueueShape;
+import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import java.lang.foreign.MemorySegment;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
@@ -14,6 +19,8 @@ import java.util.stream.IntStream;
 public final class StructureProvider implements ResidentProvider {
     /// No number is given twice, so a late request never meets the lanes of another handle.
     private final AtomicLong handles = new AtomicLong();
+    /// Promised handles have numbers of their own, above all others.
+    private final AtomicLong promises = new AtomicLong(1L << 62);
 
     /// For [java.util.ServiceLoader].
     public StructureProvider() {
@@ -31,7 +38,7 @@ public final class StructureProvider implements ResidentProvider {
 
     @Override
     public Resident attach(ResidentMemory memory) {
-        return new ServedStructure(memory, (structure, caller) -> new ServedClient(structure, handles, caller));
+        return new ServedStructure(memory, (structure, caller) -> new ServedClient(structure, handles, promises, caller));
     }
 
     /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.
@@ -49,6 +56,23 @@ public final class StructureProvider implements ResidentProvider {
     @Override
     public boolean isInspected(long rootBytes) {
         return isMapRoot(rootBytes);
+    }
+
+    @Override
+    public String kindOf(long[] root) {
+        long format = root[0];
+        if (format >= MapRoot.MAGIC && format <= MapRoot.MANAGED_MAGIC) {
+            return MapTraits.read(MemorySegment.ofArray(root)).isCache() ? "cache" : "map";
+        }
+        if (format == QueueShape.FORMAT || format == QueueShape.UPGRADED_FORMAT) {
+            return "queue";
+        }
+        return format == WorkRoot.FORMAT ? "work-queue" : format == CounterRoot.FORMAT ? "counter" : "";
+    }
+
+    @Override
+    public boolean isServed(long[] root) {
+        return root[0] != MapRoot.PARTITIONED_MAGIC && !kindOf(root).isEmpty();
     }
 
     private static boolean isMapRoot(long bytes) {

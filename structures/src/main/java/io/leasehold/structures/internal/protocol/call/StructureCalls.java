@@ -10,14 +10,15 @@ import java.util.stream.Stream;
 /// Defines the protocol by which a node runs the operations of a structure for a client. It is big-endian.
 ///
 /// ```
-/// request  = version:u8 (Open | Close | Query | Update | Wait | Root)
+/// request  = version:u8 (Open | Close | Query | Update | Wait | Root | Reopen)
 /// Open     = 1:u8 description               its response holds handle:u64
 /// Close    = 2:u8 handle:u64
 /// Query    = 3:u8 handle:u64 operations
 /// Update   = 4:u8 handle:u64 lane:u8 sequence:u64 operations
 /// Wait     = 5:u8 handle:u64 lane:u8 sequence:u64 micros:u32 operations
 /// Root     = 6:u8 [creation]                its response holds the first bytes of the root
-/// creation = 1:u8 depth:u8 header | 2:u8 root | 4:u8 | 5:u8 | 6:u8
+/// Reopen   = 7:u8                           its response holds handle:u64, and the first bytes of the root
+/// creation = 1:u8 depth:u8 header | 2:u8 root | 3:u8 root | 4:u8 | 5:u8 | 6:u8
 /// Park     = 10:u8 millis:u32 operations    a query that waits for a change, by the provider `ResidentCaller.PARKING`
 /// response = status:u8 results
 /// bytes    = length:u32 byte*
@@ -30,6 +31,9 @@ import java.util.stream.Stream;
 /// Wait: an update that it may hold back for so many microseconds, until that would have an effect. And only such a node takes a Root,
 /// which first creates a map, a queue or a counter from the image of its root, unless another client has done so or is doing so.
 /// The last two forms of a creation instead move a map from format 3 to format 4, and then its directory out of the root.
+///
+/// A node that offers lookups also creates a work queue, and takes a Reopen. It *promises* a handle in its response to either: the first
+/// request with that number opens the handle, unless the node may have had it open before.
 public final class StructureCalls {
     public static final String PROVIDER = "leasehold.structures";
     public static final byte VERSION = 1;
@@ -40,6 +44,7 @@ public final class StructureCalls {
     public static final byte UPDATE = 4;
     public static final byte WAIT = 5;
     public static final byte ROOT = 6;
+    public static final byte REOPEN = 7;
     public static final byte PARK = 10;
 
     /// The results follow.

@@ -25,7 +25,11 @@ public record Cell(int index, long word) {
 
     /// The name of the partition's heap, in the map whose root is called `local`.
     public String heap(String local) {
-        return ReservedNames.piece(local, (index + 1L) << INDEX_SHIFT | (word & ((1L << INDEX_SHIFT) - 1)));
+        return ReservedNames.piece(local, piece());
+    }
+
+    long piece() {
+        return (index + 1L) << INDEX_SHIFT | (word & ((1L << INDEX_SHIFT) - 1));
     }
 
     /// Whether `heap` is this partition's in any generation.

@@ -28,7 +28,7 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
     private static final Duration TERM = Duration.ofSeconds(2);
 
     /// The nodes that can take partitions, in turn. There are none if one is of an earlier release.
-    public List<Integer> nodes() {
+    public static List<Integer> nodes(Session now) {
         Roster roster = now.roster();
         List<Integer> willing = new ArrayList<>();
         for (int node : now.nodes(Placement.anywhere())) {
@@ -46,13 +46,17 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
         return willing;
     }
 
+    /// @param partitions 0 for the default
+    static int count(int partitions, int nodes, MapTraits traits) {
+        return partitions > 0 ? partitions : (int) Math.min(traits.partitionsMax(), (long) Math.ceilDiv(PARTITIONS_MIN, nodes) * nodes);
+    }
+
     /// Returns what the root holds afterwards. A rival may have made anything of it, since all creators take this lease.
     ///
     /// @param partitions 0 for the default
     public TableImage create(List<Integer> nodes, int partitions, MapOptions options, List<String> codecs, MapTraits traits) {
         codecs.forEach(CodecName::check);
-        int count = partitions > 0 ? partitions
-                : (int) Math.min(traits.partitionsMax(), (long) Math.ceilDiv(PARTITIONS_MIN, nodes.size()) * nodes.size());
+        int count = count(partitions, nodes.size(), traits);
         int rootDepth = Math.min(options.maxDepth(), MapRoot.ROOT_DEPTH_MAX);
         LeaseRequest request = LeaseRequest.write(root.root(), TableImage.BYTES, TERM).withPatience(options.timeout()).autoExtended();
         try (TableLease lease = new TableLease(root.acquireUntimed(List.of(request)).getFirst())) {

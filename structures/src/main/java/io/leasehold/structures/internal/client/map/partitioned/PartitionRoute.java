@@ -214,7 +214,8 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
 
     private Handle<MapEngine<K, V>> look(boolean recreates) {
         try {
-            Handle<MapEngine<K, V>> found = null;
+            RemoteHeap seen = shared.mover.table().takeSeen(index);
+            Handle<MapEngine<K, V>> found = seen == null ? null : tryAttachSeen(seen);
             while (found == null) {
                 found = tryAttach(shared.mover.locate(index, recreates));
             }
@@ -249,6 +250,15 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
     private NodeUnavailableException unavailable(LeaseException cause) {
         return NodeUnavailableException.of("node " + cell().node() + " has partition " + index + " of map '" + shared.mover.table().name()
                 + "' and is unreachable; the operation had no effect, so try again: " + cause.getMessage(), cause);
+    }
+
+    /// Returns `null` unless the session that has seen the heap still reaches it.
+    private @Nullable Handle<MapEngine<K, V>> tryAttachSeen(RemoteHeap heap) {
+        try {
+            return tryAttach(heap);
+        } catch (NodeUnavailableException _) {
+            return null;
+        }
     }
 
     /// Returns `null` if the heap has gone meanwhile.

@@ -16,16 +16,20 @@ import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps what one client knows of where a map's partitions are. Thread-safe.
 ///
@@ -40,6 +44,8 @@ public final class PartitionTable {
     private final TableImage image;
     private final AtomicLongArray words;
     private final AtomicReference<MapTraits> traits;
+    /// The heaps of partitions that the lookup of the map has seen, and that are not open yet.
+    private final Map<Cell, RemoteHeap> seen = new ConcurrentHashMap<>();
 
     /// @param heap the root or a copy, from which `image` was read
     public PartitionTable(Session session, String name, RemoteHeap heap, TableImage image) {
@@ -50,6 +56,30 @@ public final class PartitionTable {
         words = new AtomicLongArray(image.count());
         traits = new AtomicReference<>(image.model().traits());
         learn(image);
+        Map<Integer, TableImage> copies = new HashMap<>();
+        TableImage.seenCopies(heap).forEach(copy -> TableImage.seen(copy).ifPresent(found -> copies.put(copy.root().node(), found)));
+        copies.values().forEach(this::learn);
+        Map<String, RemoteHeap> pieces = new HashMap<>();
+        TableImage.seenPieces(heap).forEach(piece -> pieces.put(piece.name(), piece));
+        for (Cell cell : cells()) {
+            TableImage copy = copies.get(cell.node());
+            RemoteHeap piece = pieces.get(cell.heap(local));
+            // A cell that its own node has needs no confirmation.
+            if (piece != null && copy != null && copy.cell(cell.index()).equals(cell)) {
+                seen.put(cell, piece);
+            }
+        }
+    }
+
+    /// Returns once the heap of a partition that the lookup of the map has seen, and else `null`.
+    @Nullable RemoteHeap takeSeen(int index) {
+        return seen.remove(cell(index));
+    }
+
+    /// Whether that lookup has found all partitions served by the engines of their nodes.
+    boolean isAllServed() {
+        return cells().stream().map(seen::get).map(heap -> heap == null ? null : heap.sighting())
+                .allMatch(sighting -> sighting != null && sighting.isServed());
     }
 
     /// What the map is called at its nodes, by its root or a copy.
@@ -172,7 +202,12 @@ public final class PartitionTable {
     }
 
     private List<Integer> keepers() {
-        return Stream.concat(cells().stream().map(Cell::node), session.roster().registrars().stream()).distinct()
+        return keepers(session, cells());
+    }
+
+    /// The nodes that have copies of a table with these cells.
+    static List<Integer> keepers(Session session, List<Cell> cells) {
+        return Stream.concat(cells.stream().map(Cell::node), session.roster().registrars().stream()).distinct()
                 .filter(session.nodes()::contains).toList();
     }
 

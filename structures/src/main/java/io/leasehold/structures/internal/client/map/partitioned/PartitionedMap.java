@@ -86,7 +86,9 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
                 MapRoot.limitOf(options), pacing), recreates, new ConcurrentHashMap<>(), this::forgetAll);
         partitions = IntStream.range(0, count).mapToObj(i -> new PartitionRoute<K, V>(shared, i,
                 heap -> caughtUp(mover.attach(heap, codecs, each, path, expectedSize / count, table.partitionTraits())))).toList();
-        visitLater(0);
+        if (!table.isAllServed() || !(options.nearCache() instanceof NearCache.None)) {
+            visitLater(0);
+        }
     }
 
     /// A partition misses a change of the settings if its node is unreachable then, or the client that makes it dies.
@@ -190,7 +192,7 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         }
     }
 
-    /// Entries expire also in the partitions that the program does not use.
+    /// Entries expire also in the partitions that the program does not use. The engine of a node that has lookups sees to that itself.
     private void visitLater(int index) {
         if (!isClosed && options.janitorPause().isPositive()) {
             // A handle that the program has dropped must not live on through its timer.

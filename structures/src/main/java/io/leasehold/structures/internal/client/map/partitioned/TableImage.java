@@ -5,6 +5,9 @@ import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.names.RootWord;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
@@ -13,8 +16,11 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Holds the root of a map in format 5, or a copy of it, as it was read. Immutable.
 ///
@@ -53,6 +59,38 @@ public final class TableImage {
         return changed;
     }
 
+    TableImage completed() {
+        TableImage changed = new TableImage(words.clone());
+        changed.words[COMPLETE_WORD] = 1;
+        return changed;
+    }
+
+    List<RootWord> words() {
+        return RootWord.allOf(words);
+    }
+
+    /// The finished root or copy that the lookup of its heap has brought along.
+    public static Optional<TableImage> seen(RemoteHeap heap) {
+        return Optional.ofNullable(RootCalls.seenRoot(heap))
+                .map(root -> new TableImage(Arrays.copyOf(root.toArray(ValueLayout.JAVA_LONG), BYTES / Long.BYTES)).checked());
+    }
+
+    /// The copies that the lookup of a root has seen.
+    static Stream<RemoteHeap> seenCopies(RemoteHeap root) {
+        return seenPieces(root).filter(piece -> ReservedNames.idOf(piece.name()) == 0);
+    }
+
+    static Stream<RemoteHeap> seenPieces(RemoteHeap root) {
+        return Stream.ofNullable(root.sighting()).flatMap(seen -> seen.pieces().stream());
+    }
+
+    /// The root of a map that its lookup has seen, unless a copy had other traits.
+    public static @Nullable MemorySegment latestSeen(RemoteHeap root) {
+        MemorySegment seen = RootCalls.seenRoot(root);
+        return seen == null || seenCopies(root).map(RootCalls::seenRoot)
+                .anyMatch(copy -> copy != null && !MapTraits.read(copy).equals(MapTraits.read(seen))) ? null : seen;
+    }
+
     /// Gives a root or a finished copy these traits, unless its own are as late, and returns those that it has then.
     static MapTraits offer(RemoteHeap heap, MapTraits traits) {
         LeaseRequest request = LeaseRequest.write(heap.root(), BYTES, WRITE_TERM).withPatience(TERM).autoExtended();
@@ -80,10 +118,14 @@ public final class TableImage {
         root.read(0, image.bytes().asSlice(0, Math.min(Long.BYTES, root.lengthBytes())));
         if (image.isPartitioned()) {
             root.read(0, image.bytes());
-            Preconditions.checkArgument(image.count() >= 1 && image.count() <= HandleSettings.PARTITIONS_MAX,
-                    "the map's root is damaged: it has %s partitions", image.count());
         }
-        return image;
+        return image.checked();
+    }
+
+    private TableImage checked() {
+        Preconditions.checkArgument(count() >= 1 && count() <= HandleSettings.PARTITIONS_MAX,
+                "the map's root is damaged: it has %s partitions", count());
+        return this;
     }
 
     static TableLease lease(RemoteHeap heap, AccessRight right) {

@@ -1,0 +1,75 @@
+package io.leasehold.lease.internal.client.lookup;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.internal.client.session.SessionNodes;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyKind;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyLife;
+import io.leasehold.lease.internal.protocol.ControlMessage.Done;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
+import io.leasehold.lease.internal.protocol.Feature;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Says how far the nodes have got in destroying a cluster's structure together.
+///
+/// The root goes first, since its node may refuse, and since a client could otherwise add a part to it. All the rest takes one more round
+/// trip. Each request names the life that it means, so a late one harms no later structure. A client that does not know the life needs a
+/// third round trip to learn it.
+///
+/// @param word of the only life that the catalogue's single steps may go on with; 0 if nothing has happened to what the name means
+/// @param isDestroyed whether the root is known to be gone
+/// @param isComplete whether nothing is left
+public record ClusterRemoval(long word, boolean isDestroyed, boolean isComplete) {
+
+    private static final ClusterRemoval NONE = new ClusterRemoval(0, false, false);
+
+    /// Destroys what `name` means if it is a `kind`, as far as nothing is unusual.
+    ///
+    /// @param likely the word that the name had when the client opened it, or 0
+    public static ClusterRemoval run(SessionNodes nodes, String name, String kind, long likely) {
+        Registrars registrars = Registrars.of(nodes);
+        if (!registrars.areSettled() || !registrars.atHand().equals(registrars.all())) {
+            return NONE;
+        }
+        try (Round round = new Round(nodes, "destroy heap " + name)) {
+            Map<Integer, Round.Sent> lookups = round.sendAll(registrars.all(),
+                    _ -> new LookUp(name, true, false, false, 0, ByteBuffer.allocate(0), List.of()));
+            Optional<Round.Sent> early = destroyRoot(nodes, round, new DestroyKind(name, likely, kind));
+            Map<Integer, NameView> views = registrars.await(lookups);
+            boolean isKnown = registrars.vouchFor(views);
+            if (early.isPresent() && (!isKnown || registrars.entries(views).stream().anyMatch(entry -> entry.word() == likely))) {
+                return after(early.get(), nodes, round, new DestroyLife(name, likely));
+            }
+            long word = isKnown ? registrars.agreedWord(views) : 0;
+            return destroyRoot(nodes, round, new DestroyKind(name, word, kind))
+                    .map(sent -> after(sent, nodes, round, new DestroyLife(name, word))).orElse(NONE);
+        }
+    }
+
+    private static Optional<Round.Sent> destroyRoot(SessionNodes nodes, Round round, DestroyKind request) {
+        int home = ReservedNames.nodeOf(request.word());
+        return request.word() == 0 || !nodes.numbers().contains(home) || !nodes.seemsWell(home) ? Optional.empty()
+                : round.send(home, request);
+    }
+
+    private static ClusterRemoval after(Round.Sent root, SessionNodes nodes, Round round, DestroyLife rest) {
+        if (root.await(Done.class).isEmpty()) {
+            return root.isInDoubt() ? new ClusterRemoval(rest.word(), false, false) : NONE;
+        }
+        List<Integer> all = nodes.numbers();
+        boolean isComplete = all.stream().allMatch(node -> nodes.seemsWell(node) && offersLookups(nodes, node))
+                && round.sendAll(all, _ -> rest).values().stream().filter(sent -> sent.await(Done.class).isPresent()).count() == all.size();
+        return new ClusterRemoval(rest.word(), true, isComplete);
+    }
+
+    private static boolean offersLookups(SessionNodes nodes, int node) {
+        try {
+            return nodes.at(node).offers(Feature.LOOKUPS);
+        } catch (LeaseException _) {
+            return false;
+        }
+    }
+}

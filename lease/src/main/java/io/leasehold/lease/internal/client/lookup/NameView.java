@@ -1,0 +1,51 @@
+package io.leasehold.lease.internal.client.lookup;
+
+import io.leasehold.lease.internal.client.session.SessionCore;
+import io.leasehold.lease.internal.names.Blueprint;
+import io.leasehold.lease.internal.names.Inquiry;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookedUp;
+import io.leasehold.lease.internal.protocol.ControlMessage.NewHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.SeenHeap;
+import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.protocol.LookupCodec;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Holds what one node has under a name, as it has told a session.
+public record NameView(SessionCore core, LookedUp found) {
+
+    /// The heap whose name has this suffix.
+    public Optional<SeenHeap> heap(String suffix) {
+        return found.heaps().stream().filter(heap -> heap.suffix().equals(suffix)).findFirst();
+    }
+
+    /// The request for a node's own name, or `null` if the node takes none.
+    public static @Nullable LookUp ofOwnName(SessionCore core, Inquiry inquiry) {
+        if (!core.offers(Feature.LOOKUPS)) {
+            return null;
+        }
+        boolean calls = inquiry.calls(hasStream(core));
+        return request(inquiry, core.node(), "", calls, inquiry.creates() ? inquiry.blueprint(core.node(), calls) : null);
+    }
+
+    static boolean hasStream(SessionCore core) {
+        return core.caller(0).orElse(null) instanceof ResidentCaller caller && caller.hasStream();
+    }
+
+    /// The request for one node, without its parts of `blueprint` if they are too long for a message.
+    ///
+    /// @param life the suffix of a new root; empty for a name of the node's own
+    static LookUp request(Inquiry inquiry, int node, String life, boolean calls, @Nullable Blueprint blueprint) {
+        List<NewHeap> fresh = blueprint == null ? List.of() : blueprint.parts().stream().filter(part -> part.node() == node)
+                .map(part -> new NewHeap(part.piece() == Blueprint.ROOT ? life : ReservedNames.piece(life, part.piece()), part.rootBytes(),
+                        part.isBuilt(), part.words())).toList();
+        LookUp request = new LookUp(inquiry.name(), !life.isEmpty(), inquiry.namedNode().isPresent(), calls, inquiry.trailerBytes(),
+                blueprint == null ? ByteBuffer.allocate(0) : blueprint.creation(), fresh);
+        return blueprint == null || LookupCodec.fits(request) ? request : request(inquiry, node, life, calls, null);
+    }
+}

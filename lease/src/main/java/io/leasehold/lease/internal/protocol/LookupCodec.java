@@ -1,0 +1,110 @@
+package io.leasehold.lease.internal.protocol;
+
+import com.google.common.base.Utf8;
+import io.leasehold.lease.internal.names.RootWord;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyKind;
+import io.leasehold.lease.internal.protocol.ControlMessage.DestroyLife;
+import io.leasehold.lease.internal.protocol.ControlMessage.EnterName;
+import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
+import io.leasehold.lease.internal.protocol.ControlMessage.LookedUp;
+import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
+import io.leasehold.lease.internal.protocol.ControlMessage.NewHeap;
+import io.leasehold.lease.internal.protocol.ControlMessage.SeenHeap;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/// Writes and reads the bodies of a [NameRequest] and of [LookedUp], for [ControlCodec]. The index of a [RootWord] is a u32.
+public final class LookupCodec {
+
+    /// Most heaps in one message.
+    public static final int HEAPS_MAX = 32;
+    /// Longest request to the engine.
+    public static final int CREATION_BYTES_MAX = 640;
+    /// The room for heaps in a [LookedUp], beside the longest of its other fields.
+    public static final int SEEN_BYTES_MAX = ControlCodec.MESSAGE_BYTES - 3 * RosterCodec.TEXT_BYTES_MAX - 96;
+
+    private static final int NAME_BYTES_MAX = ControlCodec.NAME_BYTES_MAX;
+    private static final int WORD_BYTES = Integer.BYTES + Long.BYTES;
+
+    private LookupCodec() {
+    }
+
+    static int opcode(NameRequest request) {
+        return switch (request) {
+            case LookUp _ -> Opcode.LOOK_UP;
+            case EnterName _ -> Opcode.ENTER_NAME;
+            case DestroyKind _ -> Opcode.DESTROY_KIND;
+            case DestroyLife _ -> Opcode.DESTROY_LIFE;
+        };
+    }
+
+    /// Whether the request has room in a message, with any name.
+    public static boolean fits(LookUp request) {
+        int bytes = request.fresh().stream().mapToInt(heap -> heap.suffix().length() + 13 + heap.words().size() * WORD_BYTES).sum();
+        return request.fresh().size() <= HEAPS_MAX && request.creation().remaining() <= CREATION_BYTES_MAX
+                && bytes <= ControlCodec.MESSAGE_BYTES - NAME_BYTES_MAX - CREATION_BYTES_MAX - 32;
+    }
+
+    /// Whether other messages can name what has this name.
+    public static boolean isName(String name) {
+        return Utf8.encodedLength(name) <= NAME_BYTES_MAX;
+    }
+
+    /// The length of a heap in a message. Its suffix is ASCII.
+    public static int bytesOf(SeenHeap heap) {
+        return heap.suffix().length() + 45 + heap.words().size() * WORD_BYTES;
+    }
+
+    static void write(NameRequest request, MessageWriter out) {
+        switch (request) {
+            case LookUp look -> {
+                out.text(look.name(), NAME_BYTES_MAX).bool(look.isOfCluster()).bool(look.mustBeAlone()).bool(look.calls())
+                        .u32(look.trailerBytes()).bytes(look.creation()).count(look.fresh().size(), HEAPS_MAX, "heaps");
+                look.fresh().forEach(heap ->
+                        write(heap.words(), out.text(heap.suffix(), NAME_BYTES_MAX).u64(heap.rootBytes()).bool(heap.isBuilt())));
+            }
+            case EnterName enter -> out.text(enter.name(), NAME_BYTES_MAX).u64(enter.expected()).u64(enter.word()).bool(enter.isAgreed());
+            case DestroyKind kind -> out.text(kind.name(), NAME_BYTES_MAX).u64(kind.word()).text(kind.kind(), NAME_BYTES_MAX);
+            case DestroyLife(String name, long word) -> out.text(name, NAME_BYTES_MAX).u64(word);
+        }
+    }
+
+    static void write(LookedUp reply, MessageWriter out) {
+        RosterCodec.write(reply.standing(), out);
+        out.bool(reply.hasPeers()).bool(reply.hasOwnName()).u64(reply.word()).bool(reply.isAgreed()).bool(reply.hasCreated())
+                .count(reply.heaps().size(), HEAPS_MAX, "heaps");
+        for (SeenHeap seen : reply.heaps()) {
+            ReplyCodec.write(seen.heap(), out.text(seen.suffix(), NAME_BYTES_MAX));
+            write(seen.words(), out.u64(seen.handle()).u64(seen.nodeWord()));
+        }
+    }
+
+    private static void write(List<RootWord> words, MessageWriter out) {
+        out.count(words.size(), RootWord.HEAD_WORDS, "words");
+        words.forEach(word -> out.u32(word.index()).u64(word.value()));
+    }
+
+    static ControlMessage read(int opcode, MessageReader in) throws MalformedMessageException {
+        return switch (opcode) {
+            case Opcode.LOOK_UP -> new LookUp(in.text(NAME_BYTES_MAX), in.bool(), in.bool(), in.bool(), in.u32(), copyOf(in.bytes()),
+                    in.list(HEAPS_MAX, "heaps", heap -> new NewHeap(heap.text(NAME_BYTES_MAX), heap.u64(), heap.bool(), readWords(heap))));
+            case Opcode.ENTER_NAME -> new EnterName(in.text(NAME_BYTES_MAX), in.u64(), in.u64(), in.bool());
+            case Opcode.DESTROY_KIND -> new DestroyKind(in.text(NAME_BYTES_MAX), in.u64(), in.text(NAME_BYTES_MAX));
+            case Opcode.DESTROY_LIFE -> new DestroyLife(in.text(NAME_BYTES_MAX), in.u64());
+            case Opcode.LOOKED_UP -> new LookedUp(RosterCodec.readStanding(in), in.bool(), in.bool(), in.u64(), in.bool(), in.bool(),
+                    in.list(HEAPS_MAX, "heaps", heap -> new SeenHeap(heap.text(NAME_BYTES_MAX), (Heap) ReplyCodec.read(Opcode.HEAP, heap),
+                            heap.u64(), heap.u64(), readWords(heap))));
+            default -> ControlCodec.unknown(opcode);
+        };
+    }
+
+    /// The buffer of a message is reused before the control thread gets to the request.
+    private static ByteBuffer copyOf(ByteBuffer slice) {
+        return ByteBuffer.allocate(slice.remaining()).put(slice).flip();
+    }
+
+    private static List<RootWord> readWords(MessageReader in) throws MalformedMessageException {
+        return in.list(RootWord.HEAD_WORDS, "words", word -> new RootWord(word.u32(), word.u64()));
+    }
+}

@@ -1,0 +1,52 @@
+package io.leasehold.structures;
+
+import static io.leasehold.rig.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
+import io.leasehold.testsupport.LockStep;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The round trips of an unreplicated map on durable nodes, whose name the replicated catalogue might have.
+@Tag("system")
+@Timeout(180)
+final class DurableLifeCostsTest {
+
+    private static RemoteHashMap<Integer, Integer> open(Leasehold client, AtomicInteger life) {
+        return client.map("m" + life, Codec.INT, Codec.INT).timeout(LONG).open();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void anOpenAsksTheCatalogueAndTheHeapsNodesAtOnce(int nodes, @TempDir Path root) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(root, nodes).over(Link.TCP).startAll();
+                LockStep steps = new LockStep(cluster.nodes().stream().mapToInt(TestNode::port).toArray());
+                Leasehold far = Leasehold.builder().nodes(steps.list())
+                        .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect()) {
+            cluster.awaitFormed();
+            Leasehold near = cluster.connect();
+            AtomicInteger life = new AtomicInteger();
+            assertThat(open(far, life).size()).isZero();
+            LockStep.Step opening = () -> open(far, life);
+            LockStep.Step elsewhere = () -> {
+                life.incrementAndGet();
+                open(near, life).close();
+            };
+            int creation = nodes == 1 ? 2 : 4;
+
+            assertThat(steps.fewest(1, opening, opening).roundTrips()).as("open again").isEqualTo(1);
+            assertThat(steps.fewest(1, elsewhere, opening).roundTrips()).as("first open").isEqualTo(1);
+            assertThat(steps.fewest(creation, life::incrementAndGet, opening).roundTrips()).as("create").isEqualTo(creation);
+        }
+    }
+}
