@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Maps;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.rdma.Link;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
@@ -22,12 +24,14 @@ import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -138,6 +142,36 @@ final class LeaderShortcutsTest {
             assertThat(map.get(1)).hasSize(300_000);
             map.clear();
             assertThat(map).isEmpty();
+        }
+    }
+
+    @Test
+    void aMapIsClearedOnAFullNode() {
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(32 << 20).startAll()) {
+            RemoteHashMap<Integer, String> map = map(cluster.connect(), "m", 1);
+            assertThatThrownBy(() -> map.putAll(entries(4000, 10_000))).isInstanceOf(CapacityException.class);
+            map.clear();
+            assertThat(map).isEmpty();
+        }
+    }
+
+    @Test
+    void creationsAndDestructionsTakeEffectOnce_whileConnectionsBreak() throws IOException {
+        try (TestCluster cluster = TestCluster.durable(root, 1).over(Link.TCP).startAll()) {
+            Relay relay = cluster.relay(0);
+            Leasehold client = cluster.client(relay.address());
+            Leasehold other = cluster.connect();
+            map(client, "warm", 1).put(1, "v");
+            for (int round = 0; round < 5; round++) {
+                CompletableFuture<?> life = CompletableFuture.runAsync(() -> IntStream.range(0, 10).forEach(_ -> {
+                    assertThat(map(client, "m", 1).put(1, "v")).isNull();
+                    client.destroyMap("m");
+                }), Thread::startVirtualThread);
+                Await.until(LONG, "a life has begun", () -> life.isDone() || other.describe("m").isPresent());
+                relay.cut();
+                relay.restore();
+                assertThat(life).succeedsWithin(LONG);
+            }
         }
     }
 

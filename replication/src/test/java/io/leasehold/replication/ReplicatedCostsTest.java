@@ -149,6 +149,14 @@ final class ReplicatedCostsTest {
     }
 
     @Test
+    void aNewClientFindsAllLeadersWithItsFirstLookup() throws Exception {
+        AtomicReference<Leasehold> client = new AtomicReference<>();
+        // The client has to open its links first, and asks all members at once.
+        assertThat(steps.fewest(3, () -> client.set(cluster.client(steps.list())), () -> map(client.get(), "warm", 3)).roundTrips())
+                .isLessThanOrEqualTo(3);
+    }
+
+    @Test
     void aReadAndAWriteAfterARestTakeOne() throws Exception {
         RemoteHashMap<Integer, byte[]> map = map(far, newName(), 1);
         map.put(1, new byte[1], Duration.ofHours(1));
@@ -159,13 +167,13 @@ final class ReplicatedCostsTest {
             Await.until(LONG, "the last authority has ended", () -> resting.elapsed().toMillis() > authorityMillis);
         };
         assertTakesOne("get", rest, () -> assertThat(map.get(1)).hasSize(1));
-        assertTakesOne("put", () -> { }, () -> map.put(2, new byte[1]));
+        assertTakesOne("put", rest, () -> map.put(2, new byte[1]));
     }
 
     @Test
-    void aFreeLockIsTakenInOneAndReleasedInOne() throws Exception {
+    void aFreeLockIsTakenInOneAndReleasedInOne_whileOthersCreateStructures() throws Exception {
         RemoteLock lock = far.lock("report");
-        assertThat(steps.fewest(2, () -> { }, () -> {
+        assertThat(steps.fewest(2, () -> map(near, newName(), 1), () -> {
             lock.lock();
             lock.unlock();
         }).roundTrips()).isEqualTo(2);

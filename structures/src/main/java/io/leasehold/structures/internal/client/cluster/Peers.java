@@ -196,24 +196,27 @@ public final class Peers {
 
     /// Asks all known nodes for a newer layout, in the background, since those that have left may be silent.
     void refresh() {
-        Set<Integer> former = formerMembers().keySet();
-        for (int node : Sets.union(Set.copyOf(known()), former)) {
-            if (refreshing.add(node)) {
-                Threads.upkeep("leasehold-peers").start(() -> {
-                    try {
-                        describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> {
-                            adopt(status.layout());
-                            if (former.contains(node) && status.cluster() == cluster && hasCatalogueLeader(status)) {
-                                restored.add(node);
-                            }
-                        });
-                    } catch (IllegalStateException _) {
-                        // The program has closed its session.
-                    } finally {
-                        refreshing.remove(node);
-                    }
-                });
-            }
+        Sets.union(Set.copyOf(known()), formerMembers().keySet()).forEach(this::refresh);
+    }
+
+    /// Asks one node for a newer layout, in the background.
+    public void refresh(int node) {
+        boolean isFormer = formerMembers().containsKey(node);
+        if (refreshing.add(node)) {
+            Threads.upkeep("leasehold-peers").start(() -> {
+                try {
+                    describe(node, DESCRIBE_TIMEOUT).ifPresent(status -> {
+                        adopt(status.layout());
+                        if (isFormer && status.cluster() == cluster && hasCatalogueLeader(status)) {
+                            restored.add(node);
+                        }
+                    });
+                } catch (IllegalStateException _) {
+                    // The program has closed its session.
+                } finally {
+                    refreshing.remove(node);
+                }
+            });
         }
     }
 

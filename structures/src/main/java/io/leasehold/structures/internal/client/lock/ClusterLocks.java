@@ -137,7 +137,8 @@ public final class ClusterLocks {
             acquaintance.noteLock();
         }
         if (answer.layoutVersion() > asker.peers().layout().version()) {
-            asker.peers().describe(reply.node(), WAIT).ifPresent(status -> asker.peers().adopt(status.layout()));
+            // Each new structure changes the layout, and a lock must not wait for that.
+            asker.peers().refresh(reply.node());
         }
         return answer;
     }
