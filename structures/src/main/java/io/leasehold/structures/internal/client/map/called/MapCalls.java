@@ -51,11 +51,10 @@ public final class MapCalls<K, V> {
     /// @param otherwise reads it if the node has not
     public @Nullable V get(K key, Function<K, @Nullable V> otherwise) {
         ByteBuffer results = link.isReady(false, 1) ? tryGet(ArrayCodec.view(context.codecs().keys(), key)) : null;
-        if (results == null) {
+        if (results == null || results.get(results.position() + TIME_BYTES) == MapProtocol.NOT_RUN) {
             return otherwise.apply(key);
         }
         CallTime.read(context.expiry(), results);
-        // The node declines a call whose first operation it cannot run.
         boolean isPresent = results.get() != MapProtocol.ABSENT;
         int length = StructureCalls.skipBytes(results.position(results.position() + dialect.locationBytes()));
         V value = !isPresent ? null

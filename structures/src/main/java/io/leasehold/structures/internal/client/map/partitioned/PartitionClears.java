@@ -28,7 +28,8 @@ final class PartitionClears<K, V> {
 
     /// Returns a step for each partition that is not done. Those steps may run side by side, and they throw the failures.
     List<Runnable> makeFirstCalls() {
-        List<Supplier<@Nullable Cleared>> outcomes = partitions.stream().map(this::send).toList();
+        List<Supplier<@Nullable Cleared>> outcomes = new ArrayList<>();
+        partitions.forEach(partition -> outcomes.add(send(partition)));
         List<Runnable> rest = new ArrayList<>();
         for (int i = 0; i < partitions.size(); i++) {
             PartitionRoute<K, V> partition = partitions.get(i);
@@ -51,7 +52,7 @@ final class PartitionClears<K, V> {
     private Supplier<@Nullable Cleared> send(PartitionRoute<K, V> partition) {
         try {
             Begun<Cleared> begun = partition.beginClear(() -> insists);
-            return begun == null ? () -> null : () -> await(begun);
+            return () -> await(begun);
         } catch (RuntimeException e) {
             // The calls that have left still need their outcomes.
             return () -> {
@@ -60,7 +61,10 @@ final class PartitionClears<K, V> {
         }
     }
 
-    private @Nullable Cleared await(Begun<Cleared> begun) {
+    private @Nullable Cleared await(@Nullable Begun<Cleared> begun) {
+        if (begun == null) {
+            return null;
+        }
         Cleared first = begun.outcome().get();
         insists &= first != null;
         return first;
