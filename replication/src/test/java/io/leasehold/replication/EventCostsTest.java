@@ -59,10 +59,13 @@ final class EventCostsTest {
         return threads("leasehold-events-costs");
     }
 
+    private static Leasehold far(LockStep steps) {
+        return Leasehold.builder().nodes(steps.list())
+                .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect();
+    }
+
     private static void assertOneMessage(TestCluster cluster, RemoteHashMap<Integer, Integer> written) throws Exception {
-        try (LockStep steps = new LockStep(cluster.nodes().stream().mapToInt(TestNode::port).toArray());
-                Leasehold far = Leasehold.builder().nodes(steps.list())
-                        .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect()) {
+        try (LockStep steps = new LockStep(cluster.nodes().stream().mapToInt(TestNode::port).toArray()); Leasehold far = far(steps)) {
             Semaphore heard = new Semaphore(0);
             Subscription subscription = far.map("costs", Codec.INT, Codec.INT).timeout(LONG).open()
                     .listen(_ -> heard.release(), () -> { });
@@ -90,6 +93,35 @@ final class EventCostsTest {
     void aReplicatedEventTakesOneMessage(@TempDir Path root) throws Exception {
         try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             assertOneMessage(cluster, map(cluster.connect()).replicas(1).open());
+        }
+    }
+
+    /// A leader leaves a long page to a plain read, as earlier nodes do with any page.
+    @Test
+    void aListenerThatLagsTakesOneRoundTripForEachFurtherPage(@TempDir Path root) throws Exception {
+        int pages = 4;
+        try (TestCluster cluster = TestCluster.durable(root, 1).memory(128 << 20).startAll();
+                LockStep steps = new LockStep(cluster.node(0).port()); Leasehold far = far(steps)) {
+            RemoteHashMap<Integer, byte[]> written = cluster.connect().map("costs", Codec.INT, Codec.BYTES).timeout(LONG).events()
+                    .replicas(1).open();
+            Semaphore heard = new Semaphore(0);
+            Semaphore gate = new Semaphore(0);
+            Subscription _ = far.map("costs", Codec.INT, Codec.BYTES).timeout(LONG).open().listen(event -> {
+                heard.release();
+                gate.acquireUninterruptibly(event.key() == 0 ? 1 : 0);
+            }, () -> { });
+            LockStep.Step lag = () -> {
+                written.set(0, new byte[0]);
+                heard.acquire();
+                // Each event has the old value too, so three of them fill a page.
+                IntStream.range(0, 3 * pages).forEach(_ -> written.set(1, new byte[56 << 10]));
+            };
+            LockStep.Step catchUp = () -> {
+                gate.release();
+                heard.acquire(3 * pages);
+            };
+
+            assertThat(steps.fewest(pages + 1, lag, catchUp).roundTrips()).isLessThanOrEqualTo(pages + 1);
         }
     }
 
@@ -198,6 +230,37 @@ final class EventCostsTest {
             owner.destroyMap("costs");
             assertThat(heard.take()).isEqualTo("gap");
             assertThat(subscription.isActive()).isFalse();
+        }
+    }
+
+    @Test
+    void aMapThatIsCreatedAgainWithFewerPartitionsGivesEachEventOnce() throws InterruptedException {
+        try (TestCluster cluster = TestCluster.inMemory(2).over(Link.TCP).startAll()) {
+            Leasehold owner = cluster.connect();
+            RemoteHashMap<Integer, Integer> first = map(owner).partitions(4).open();
+            CompletableFuture<Void> gate = new CompletableFuture<>();
+            BlockingQueue<Integer> heard = new LinkedBlockingQueue<>();
+            Subscription subscription = map(cluster.connect()).recreateIfLost().open().listen(event -> {
+                gate.join();
+                heard.add(event.key());
+            }, () -> { });
+            Await.until(LONG, "all are parked", () -> calls(cluster.node(0)) + calls(cluster.node(1)) == 4);
+            // No partition reads while its page waits for the listener, so the listener's handle does not create the map itself.
+            IntStream.range(-200, 0).forEach(key -> first.set(key, key));
+            Await.until(LONG, "none is parked", () -> calls(cluster.node(0)) + calls(cluster.node(1)) == 0);
+            owner.destroyMap("costs");
+            RemoteHashMap<Integer, Integer> second = map(owner).partitions(1).open();
+            gate.complete(null);
+            subscription.catchUp();
+
+            for (int key = 0; key < 200; key++) {
+                second.set(key, key);
+                int next = heard.take();
+                while (next < 0) {
+                    next = heard.take();
+                }
+                assertThat(next).isEqualTo(key);
+            }
         }
     }
 }

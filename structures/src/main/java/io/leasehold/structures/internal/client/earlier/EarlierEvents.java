@@ -19,6 +19,6 @@ public final class EarlierEvents {
     /// As [EventSource#parkRead], but it never holds a page.
     public static CompletableFuture<Optional<EventPage>> awaitWord(HeapMemory memory, long address, Position after) {
         CompletableFuture<Boolean> change = memory.awaitChange(Map.of(address, after.sequence()), WAIT);
-        return change == null ? CompletableFuture.completedFuture(Optional.empty()) : EventSource.pageOf(change, _ -> Optional.empty());
+        return change == null ? EventSource.noPage() : EventSource.pageOf(change, _ -> Optional.empty());
     }
 }

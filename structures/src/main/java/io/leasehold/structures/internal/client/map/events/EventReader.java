@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// Follows the event logs of a map, and passes their events on one at a time. Thread-safe.
 ///
 /// Each partition has one read parked at its node, and parks the next when the listener has had the page. A reader therefore has a thread
-/// only while it delivers, or while it takes the long way: a plain read, which connects, follows a move and reports a failure.
+/// only while it delivers, or while it takes the long way: a plain read, which connects, follows a move, works off a backlog and
+/// reports a failure.
 public final class EventReader {
     private static final System.Logger LOG = System.getLogger(EventReader.class.getName());
     private static final long OUTAGE_PAUSE_NANOS = 200_000_000;
@@ -128,8 +129,7 @@ public final class EventReader {
 
     private CompletableFuture<Optional<EventPage>> tryPark(Cursor cursor, Position after, long lingerNanos) {
         try {
-            return isActive() ? source.get().parkRead(cursor.partition, after, lingerNanos)
-                    : CompletableFuture.completedFuture(Optional.empty());
+            return isActive() ? source.get().parkRead(cursor.partition, after, lingerNanos) : EventSource.noPage();
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -145,8 +145,13 @@ public final class EventReader {
         deliveries.execute(() -> {
             try {
                 deliver(cursor, after, page);
-                // The pages of other partitions would have to wait.
-                park(cursor, cursors.size() == 1 ? LINGER_NANOS : 0);
+                if (page.remaining() > 0) {
+                    // A leader leaves a long page to a plain read anyway, and an earlier node leaves all pages to it.
+                    readAfter(0, cursor);
+                } else {
+                    // The pages of other partitions would have to wait for a thread that lingers.
+                    park(cursor, cursors.size() == 1 ? LINGER_NANOS : 0);
+                }
             } catch (RuntimeException e) {
                 recover(cursor, e);
             }

@@ -22,6 +22,11 @@ public interface EventSource {
     /// @param lingerNanos how long the calling thread may stay to receive the page itself; it waits for nothing else
     CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos);
 
+    /// The result of [#parkRead] that leaves the work to [#events].
+    static CompletableFuture<Optional<EventPage>> noPage() {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
+
     /// Returns the page of a call. Unlike a plain dependent stage, it passes a cancellation back.
     static <T> CompletableFuture<Optional<EventPage>> pageOf(CompletableFuture<T> call, Function<T, Optional<EventPage>> decoding) {
         CompletableFuture<Optional<EventPage>> page = call.thenApply(decoding);

@@ -49,6 +49,7 @@ public final class SharedReads {
         }
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal by identity, and that is the intended test.
     private void leave(Position after, Read read, CompletableFuture<Optional<EventPage>> reader) {
         boolean isLast;
         synchronized (this) {

@@ -16,15 +16,19 @@ import io.leasehold.lease.RemoteHeap;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
+import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.store.DirectMap;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.protocol.map.Cleared;
+import io.leasehold.structures.internal.protocol.map.EventPage;
+import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -74,6 +78,12 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
     boolean tryMapped(MapStore.Changes<K, V> some) {
         DirectMap<K, V> known = map;
         return known != null && known.tryMapped(some.keys, some.changes, some.from, some.to);
+    }
+
+    /// See [EventSource#parkRead]. It leaves the opening of the partition to a plain read, since that blocks.
+    CompletableFuture<Optional<EventPage>> parkRead(Position after, long lingerNanos) {
+        DirectMap<K, V> known = map;
+        return known == null ? EventSource.noPage() : known.parkRead(0, after, lingerNanos);
     }
 
     /// See [MapEngine#beginClear]. It returns `null` unless the partition is open.

@@ -29,6 +29,8 @@ import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.protocol.map.EventPage;
+import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -252,6 +254,11 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
     @Override
     public <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use) {
         return use.apply(partitions.get(index).map());
+    }
+
+    @Override
+    public CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos) {
+        return partitions.get(partition).parkRead(after, lingerNanos);
     }
 
     @Override

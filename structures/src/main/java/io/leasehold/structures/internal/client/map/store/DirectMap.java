@@ -23,7 +23,6 @@ import io.leasehold.structures.internal.client.map.engine.MapEngine;
 import io.leasehold.structures.internal.client.map.engine.MapWalk;
 import io.leasehold.structures.internal.client.map.engine.ReadReports;
 import io.leasehold.structures.internal.client.map.events.EventCalls;
-import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.events.SharedReads;
 import io.leasehold.structures.internal.client.map.mapped.MappedReads;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
@@ -265,8 +264,9 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
         }
     }
 
-    /// See [EventSource#parkRead]. The last engine serves even if its attachment is retired, since the read needs only the session.
-    CompletableFuture<Optional<EventPage>> parkRead(Position after, long lingerNanos) {
+    /// The last engine serves even if its attachment is retired, since the read needs only the session.
+    @Override
+    public CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos) {
         return parkedReads.join(after, () -> {
             MapEngine<K, V> map = handle().engine();
             ResidentCaller node = Objects.requireNonNull(map.link().node());

@@ -5,12 +5,17 @@ import io.leasehold.structures.internal.client.handle.Replaceable;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
+import io.leasehold.structures.internal.client.map.events.EventSource;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.protocol.map.EventPage;
+import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +57,12 @@ public final class ReopeningMap<K, V> implements UnreplicatedMap<K, V> {
     public <T extends @Nullable Object> T onPartition(int index, Function<DirectMap<K, V>, T> use) {
         // The next map may have fewer.
         return store.<T>apply(map -> map.onPartition(Math.min(index, map.partitions() - 1), use));
+    }
+
+    @Override
+    public CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos) {
+        UnreplicatedMap<K, V> map = store.current();
+        return partition < map.partitions() ? map.parkRead(partition, after, lingerNanos) : EventSource.noPage();
     }
 
     @Override

@@ -5,8 +5,6 @@ import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,10 +35,5 @@ public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
     @Override
     default EventPage events(int partition, Position after) {
         return onPartition(partition, map -> map.events(after));
-    }
-
-    @Override
-    default CompletableFuture<Optional<EventPage>> parkRead(int partition, Position after, long lingerNanos) {
-        return onPartition(partition, map -> map.parkRead(after, lingerNanos));
     }
 }
