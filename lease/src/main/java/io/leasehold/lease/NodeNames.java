@@ -37,7 +37,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Opens, leases and frees the heaps and named memory of one node, each by its [TargetIdentity]. Thread-safe.
@@ -63,18 +62,21 @@ record NodeNames(SessionCore core) {
     /// See [Session#lookUp].
     @Nullable RemoteHeap lookUp(Inquiry inquiry) {
         LookUp request = NameView.ofOwnName(core, inquiry);
-        if (request == null || !(ask("open heap " + inquiry.name(), request, inquiry::isStillWanted) instanceof LookedUp found)
+        if (request == null || !(ask("open heap " + inquiry.name(), request, inquiry) instanceof LookedUp found)
                 || (found.hasPeers() && request.mustBeAlone())) {
             return null;
         }
-        return new NameView(core, found).heap("").map(seen -> handleOf(inquiry.name(), seen, List.of())).orElse(null);
+        return found.heaps().isEmpty() ? null : handleOf(inquiry.name(), found.heaps().getFirst(), List.of());
     }
 
     /// The handle of a heap that a lookup of `name` has seen.
     RemoteHeap handleOf(String name, SeenHeap seen, List<RemoteHeap> pieces) {
         long[] root = new long[RootWord.HEAD_WORDS];
-        seen.words().stream().filter(word -> word.index() >= 0 && word.index() < root.length)
-                .forEach(word -> root[word.index()] = word.value());
+        for (RootWord word : seen.words()) {
+            if (word.index() >= 0 && word.index() < root.length) {
+                root[word.index()] = word.value();
+            }
+        }
         Heap heap = seen.heap();
         return new RemoteHeap(core, identity(AccessPolicy.Kind.HEAP, name + seen.suffix(), heap.heap(), heap.rootOffset(),
                 heap.rootBytes()), heap.created())
@@ -83,16 +85,16 @@ record NodeNames(SessionCore core) {
 
     /// See [Session#tryDestroy].
     boolean tryDestroy(String name, String kind) {
-        return core.offers(Feature.LOOKUPS) && ask("destroy heap " + name, new DestroyKind(name, 0, kind), () -> true) instanceof Done;
+        return core.offers(Feature.LOOKUPS) && ask("destroy heap " + name, new DestroyKind(name, 0, kind), null) instanceof Done;
     }
 
     /// Returns a refusal too, which the single steps will meet again and report.
-    private @Nullable Reply ask(String operation, NameRequest request, BooleanSupplier isStillWanted) {
+    private @Nullable Reply ask(String operation, NameRequest request, @Nullable Inquiry inquiry) {
         try (ResumableSession.Hold hold = core.resumable().hold()) {
             hold.core().state().requireOpen(operation);
             ControlCall call = ControlCall.within(core.requestTimeoutNanos(), operation, request, null);
             hold.core().control().start(List.of(call));
-            return isStillWanted.getAsBoolean() ? hold.core().control().answer(call) : null;
+            return inquiry == null || inquiry.isStillWanted() ? hold.core().control().answer(call) : null;
         }
     }
 

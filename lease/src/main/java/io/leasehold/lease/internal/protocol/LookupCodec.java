@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.NewHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.SeenHeap;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Writes and reads the bodies of a [NameRequest] and of [LookedUp], for [ControlCodec]. The index of a [RootWord] is a u32.
@@ -26,12 +27,16 @@ public final class LookupCodec {
 
     private static final int NAME_BYTES_MAX = ControlCodec.NAME_BYTES_MAX;
     private static final int WORD_BYTES = Integer.BYTES + Long.BYTES;
+    // The lengths without the suffix and the words.
+    private static final int NEW_HEAP_BYTES = 13;
+    private static final int SEEN_HEAP_BYTES = 45;
 
     private LookupCodec() {
     }
 
+    /// A switch loads the classes of all its cases, and a client that only opens needs one.
     static int opcode(NameRequest request) {
-        return switch (request) {
+        return request instanceof LookUp ? Opcode.LOOK_UP : switch (request) {
             case LookUp _ -> Opcode.LOOK_UP;
             case EnterName _ -> Opcode.ENTER_NAME;
             case DestroyKind _ -> Opcode.DESTROY_KIND;
@@ -41,7 +46,10 @@ public final class LookupCodec {
 
     /// Whether the request has room in a message, with any name.
     public static boolean fits(LookUp request) {
-        int bytes = request.fresh().stream().mapToInt(heap -> heap.suffix().length() + 13 + heap.words().size() * WORD_BYTES).sum();
+        int bytes = 0;
+        for (NewHeap heap : request.fresh()) {
+            bytes += heap.suffix().length() + NEW_HEAP_BYTES + heap.words().size() * WORD_BYTES;
+        }
         return request.fresh().size() <= HEAPS_MAX && request.creation().remaining() <= CREATION_BYTES_MAX
                 && bytes <= ControlCodec.MESSAGE_BYTES - NAME_BYTES_MAX - CREATION_BYTES_MAX - 32;
     }
@@ -53,20 +61,27 @@ public final class LookupCodec {
 
     /// The length of a heap in a message. Its suffix is ASCII.
     public static int bytesOf(SeenHeap heap) {
-        return heap.suffix().length() + 45 + heap.words().size() * WORD_BYTES;
+        return heap.suffix().length() + SEEN_HEAP_BYTES + heap.words().size() * WORD_BYTES;
     }
 
     static void write(NameRequest request, MessageWriter out) {
+        if (request instanceof LookUp look) {
+            write(look, out);
+            return;
+        }
         switch (request) {
-            case LookUp look -> {
-                out.text(look.name(), NAME_BYTES_MAX).bool(look.isOfCluster()).bool(look.mustBeAlone()).bool(look.calls())
-                        .u32(look.trailerBytes()).bytes(look.creation()).count(look.fresh().size(), HEAPS_MAX, "heaps");
-                look.fresh().forEach(heap ->
-                        write(heap.words(), out.text(heap.suffix(), NAME_BYTES_MAX).u64(heap.rootBytes()).bool(heap.isBuilt())));
-            }
+            case LookUp look -> write(look, out);
             case EnterName enter -> out.text(enter.name(), NAME_BYTES_MAX).u64(enter.expected()).u64(enter.word()).bool(enter.isAgreed());
             case DestroyKind kind -> out.text(kind.name(), NAME_BYTES_MAX).u64(kind.word()).text(kind.kind(), NAME_BYTES_MAX);
             case DestroyLife(String name, long word) -> out.text(name, NAME_BYTES_MAX).u64(word);
+        }
+    }
+
+    private static void write(LookUp look, MessageWriter out) {
+        out.text(look.name(), NAME_BYTES_MAX).bool(look.isOfCluster()).bool(look.mustBeAlone()).bool(look.calls())
+                .u32(look.trailerBytes()).bytes(look.creation()).count(look.fresh().size(), HEAPS_MAX, "heaps");
+        for (NewHeap heap : look.fresh()) {
+            write(heap.words(), out.text(heap.suffix(), NAME_BYTES_MAX).u64(heap.rootBytes()).bool(heap.isBuilt()));
         }
     }
 
@@ -82,7 +97,9 @@ public final class LookupCodec {
 
     private static void write(List<RootWord> words, MessageWriter out) {
         out.count(words.size(), RootWord.HEAD_WORDS, "words");
-        words.forEach(word -> out.u32(word.index()).u64(word.value()));
+        for (RootWord word : words) {
+            out.u32(word.index()).u64(word.value());
+        }
     }
 
     static ControlMessage read(int opcode, MessageReader in) throws MalformedMessageException {
@@ -93,8 +110,7 @@ public final class LookupCodec {
             case Opcode.DESTROY_KIND -> new DestroyKind(in.text(NAME_BYTES_MAX), in.u64(), in.text(NAME_BYTES_MAX));
             case Opcode.DESTROY_LIFE -> new DestroyLife(in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.LOOKED_UP -> new LookedUp(RosterCodec.readStanding(in), in.bool(), in.bool(), in.u64(), in.bool(), in.bool(),
-                    in.list(HEAPS_MAX, "heaps", heap -> new SeenHeap(heap.text(NAME_BYTES_MAX), (Heap) ReplyCodec.read(Opcode.HEAP, heap),
-                            heap.u64(), heap.u64(), readWords(heap))));
+                    readSeen(in));
             default -> ControlCodec.unknown(opcode);
         };
     }
@@ -105,6 +121,18 @@ public final class LookupCodec {
     }
 
     private static List<RootWord> readWords(MessageReader in) throws MalformedMessageException {
-        return in.list(RootWord.HEAD_WORDS, "words", word -> new RootWord(word.u32(), word.u64()));
+        List<RootWord> words = new ArrayList<>();
+        for (int left = in.count(RootWord.HEAD_WORDS, "words"); left > 0; left--) {
+            words.add(new RootWord(in.u32(), in.u64()));
+        }
+        return words;
+    }
+
+    private static List<SeenHeap> readSeen(MessageReader in) throws MalformedMessageException {
+        List<SeenHeap> heaps = new ArrayList<>();
+        for (int left = in.count(HEAPS_MAX, "heaps"); left > 0; left--) {
+            heaps.add(new SeenHeap(in.text(NAME_BYTES_MAX), (Heap) ReplyCodec.read(Opcode.HEAP, in), in.u64(), in.u64(), readWords(in)));
+        }
+        return heaps;
     }
 }

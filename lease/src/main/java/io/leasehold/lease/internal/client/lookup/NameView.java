@@ -12,6 +12,7 @@ import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.lease.internal.protocol.LookupCodec;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +42,13 @@ public record NameView(SessionCore core, LookedUp found) {
     ///
     /// @param life the suffix of a new root; empty for a name of the node's own
     static LookUp request(Inquiry inquiry, int node, String life, boolean calls, @Nullable Blueprint blueprint) {
-        List<NewHeap> fresh = blueprint == null ? List.of() : blueprint.parts().stream().filter(part -> part.node() == node)
-                .map(part -> new NewHeap(part.piece() == Blueprint.ROOT ? life : ReservedNames.piece(life, part.piece()), part.rootBytes(),
-                        part.isBuilt(), part.words())).toList();
+        List<NewHeap> fresh = new ArrayList<>();
+        for (Blueprint.Part part : blueprint == null ? List.<Blueprint.Part>of() : blueprint.parts()) {
+            if (part.node() == node) {
+                fresh.add(new NewHeap(part.piece() == Blueprint.ROOT ? life : ReservedNames.piece(life, part.piece()), part.rootBytes(),
+                        part.isBuilt(), part.words()));
+            }
+        }
         LookUp request = new LookUp(inquiry.name(), !life.isEmpty(), inquiry.namedNode().isPresent(), calls, inquiry.trailerBytes(),
                 blueprint == null ? ByteBuffer.allocate(0) : blueprint.creation(), fresh);
         return blueprint == null || LookupCodec.fits(request) ? request : request(inquiry, node, life, calls, null);

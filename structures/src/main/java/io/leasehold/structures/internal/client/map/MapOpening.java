@@ -70,15 +70,16 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
 
     @Override
     public @Nullable Blueprint blueprint(BuildingSite site, Description wanted, HandleSettings settings) {
-        wanted.codecs().forEach(CodecName::check);
+        CodecName.check(codecs.keys().name());
+        CodecName.check(codecs.values().name());
         long rootBytes = rootBytes(site.now());
         if (!site.now().isOfCluster()) {
-            return settings.partitions() > 1 ? null : site.oneHeap(rootBytes, () -> MapCalls.creationOf(MapPlan.in(rootBytes, site.random(),
+            return settings.partitions() > 1 ? null : site.oneHeap(rootBytes, MapCalls.creationOf(MapPlan.in(rootBytes, site.random(),
                     options, codecs.keys().name(), codecs.values().name(), freshMap())));
         }
         Blueprint partitioned = !site.calls() || !isToBePartitioned(site.now(), settings) ? null
                 : new TablePlan(site, options, wanted.codecs(), freshMap()).blueprint(rootBytes, settings.partitions());
-        return partitioned != null ? partitioned : site.oneHeap(rootBytes, () -> null);
+        return partitioned != null ? partitioned : site.oneHeap(rootBytes, null);
     }
 
     private NewMap freshMap() {
@@ -120,7 +121,7 @@ record MapOpening<K, V>(MapCodecs<K, V> codecs, MapOptions options, AccessPath p
                 new ShareKey(name, List.of(isOfCluster ? PartitionTable.localName(heap) : heap, wanted, settings, shared)), name, () -> {
                     UnreplicatedMap<K, V> first = store(heaps, heap, wanted, settings);
                     return settings.recreates() ? new ReopeningMap<>(new Replaceable<>(first, reopen)) : first;
-                }).seeing(TableImage.latestSeen(heap)));
+                }).seeing(isOfCluster ? TableImage.latestSeen(heap) : RootCalls.seenRoot(heap)));
     }
 
     private UnreplicatedMap<K, V> store(Heaps heaps, RemoteHeap heap, Description wanted, HandleSettings settings) {

@@ -7,7 +7,6 @@ import io.leasehold.lease.internal.names.RootWord;
 import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +28,8 @@ public record BuildingSite(Session now, int home, boolean calls, RandomGenerator
     }
 
     /// Plans a structure in one heap, which stays blank if there is no `creation`. In a cluster its root lists its own node.
-    public Blueprint oneHeap(long bytes, Supplier<byte @Nullable []> creation) {
-        byte[] image = calls ? creation.get() : null;
+    public Blueprint oneHeap(long bytes, byte @Nullable [] creation) {
+        byte[] image = calls ? creation : null;
         return Blueprint.of(home, rootBytes(bytes), image == null ? new byte[0] : request(image), image == null || !now.isOfCluster()
                 ? List.of() : List.of(new RootWord((int) (bytes / Long.BYTES) + home, now.on(home).epoch())));
     }

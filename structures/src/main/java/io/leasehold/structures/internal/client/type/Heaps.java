@@ -57,13 +57,13 @@ public record Heaps(Opener opener, @Nullable RemoteHeap found) {
     /// @param engine reads or creates the root
     /// @param creation as of `StructureCalls`, or `null` if the node's engine cannot create the structure
     public record Use<E extends Engine<E>, S extends Share.Store>(Protection protection, ToLongFunction<Session> rootBytes,
-            Function<Memory, E> engine, Function<EngineRunner<E>, S> store, AccessPath path, Supplier<byte @Nullable []> creation)
+            Function<Memory, E> engine, Function<EngineRunner<E>, S> store, AccessPath path, @Nullable Supplier<byte[]> creation)
             implements Opener.Unreplicated<S> {
 
         /// For a kind that the node's engine does not know.
         public Use(Protection protection, ToLongFunction<Session> rootBytes, Function<Memory, E> engine,
                 Function<EngineRunner<E>, S> store) {
-            this(protection, rootBytes, engine, store, AccessPath.ONE_SIDED, () -> null);
+            this(protection, rootBytes, engine, store, AccessPath.ONE_SIDED, null);
         }
 
         @Override
@@ -73,7 +73,7 @@ public record Heaps(Opener opener, @Nullable RemoteHeap found) {
 
         @Override
         public Blueprint blueprint(BuildingSite site, Description wanted, HandleSettings settings) {
-            return site.oneHeap(rootBytes.applyAsLong(site.now()), creation);
+            return site.oneHeap(rootBytes.applyAsLong(site.now()), creation == null || !site.calls() ? null : creation.get());
         }
         @Override
         public Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options) {

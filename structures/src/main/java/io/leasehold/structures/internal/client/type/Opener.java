@@ -137,7 +137,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     /// The catalogue, if the nodes are durable.
     public Optional<Replication> replication(TimeLimit timeout) {
-        return Optional.of(session()).filter(Session::isDurable).map(own -> new Replication(own, acquaintance, timeout, pacing));
+        return session().isDurable() ? Optional.of(new Replication(session(), acquaintance, timeout, pacing)) : Optional.empty();
     }
 
     /// Opens a structure, or creates it. It always looks the name up, since another client may have destroyed what is open here.

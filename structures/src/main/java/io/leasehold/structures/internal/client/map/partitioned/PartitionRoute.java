@@ -290,6 +290,12 @@ final class PartitionRoute<K, V> implements EngineRunner<MapEngine<K, V>> {
         return Objects.requireNonNull(last);
     }
 
+    /// Whether it is open at a node that removes expired entries by itself.
+    boolean leavesExpiryToNode() {
+        Handle<MapEngine<K, V>> known = current;
+        return known != null && known.engine().link().leavesExpiryToNode();
+    }
+
     void clearNearCache() {
         Optional.ofNullable(map).ifPresent(DirectMap::clearNearCache);
     }

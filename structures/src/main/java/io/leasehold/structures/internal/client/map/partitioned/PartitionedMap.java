@@ -214,7 +214,9 @@ public final class PartitionedMap<K, V> implements UnreplicatedMap<K, V> {
         } catch (LeaseException e) {
             LOG.log(System.Logger.Level.DEBUG, "a partition has no janitor for now", e);
         }
-        visitLater((index + 1) % partitions.size());
+        if (!partitions.stream().allMatch(PartitionRoute::leavesExpiryToNode)) {
+            visitLater((index + 1) % partitions.size());
+        }
     }
 
     private int indexOf(K key, @Nullable MemorySegment stored) {
