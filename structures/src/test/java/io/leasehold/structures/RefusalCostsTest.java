@@ -84,6 +84,25 @@ final class RefusalCostsTest {
         }
     }
 
+    /// The node cuts a long detail, here just behind the words that the name has borrowed.
+    @ParameterizedTest
+    @EnumSource(names = {"LOCAL", "TCP"})
+    void aLongNameCannotPassADenialOffAsADestroy(Link link) {
+        SessionOptions options = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(link)).withPrincipal("p".repeat(255));
+        try (Session session = Session.connect(node.address(), options);
+                var map = Leasehold.on(session).map("named " + EngineRefusal.GONE.ending() + " too", Codec.INT, Codec.INT)
+                        .options(MapOptions.defaults().withJanitorPause(Duration.ZERO)).path(AccessPath.CALLS).open()) {
+            map.set(1, 1);
+            isAllowed = false;
+            Await.until(LONG, "the node has asked its policy again", () -> catchThrowable(() -> map.get(1)) != null);
+
+            assertFailsInOneRoundTrip(session, () -> map.get(1), AccessDeniedException.class);
+
+            isAllowed = true;
+            assertThat(map.put(1, 2)).isOne();
+        }
+    }
+
     /// Released clients take only this failure for a refusal. The words are a format.
     @Test
     void eachRefusalIsADenialOnTheWire() {

@@ -241,12 +241,17 @@ public final class ControlCodec {
 
     /// The detail of a [Failed], cut to what fits.
     public static String detail(String text) {
+        return detail(text, "");
+    }
+
+    /// As [#detail(String)], with a short `ending` that is never cut.
+    public static String detail(String text, String ending) {
         // A char takes up to 3 bytes; a text that may be too long is cut where it surely fits, and not inside a pair.
-        int max = DETAIL_BYTES_MAX / 3;
+        int max = DETAIL_BYTES_MAX / 3 - ending.length();
         if (text.length() <= max) {
-            return text;
+            return text + ending;
         }
-        return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max);
+        return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max) + ending;
     }
 
     /// A switch loads the classes of all its cases, so each group of requests has its own, here and for writing.

@@ -16,6 +16,7 @@ import io.leasehold.lease.internal.node.memory.CheckedMemory;
 import io.leasehold.lease.internal.node.memory.EngineHeapLock;
 import io.leasehold.lease.internal.node.memory.FreeRanges.Span;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
+import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.resident.EngineRefusal;
 import io.leasehold.lease.internal.resident.HeapView;
@@ -273,7 +274,8 @@ public final class EngineAuthoriser {
             permissions.checkMayOpen(session, heap.target().kind(), heap.target().name());
             return EngineRefusal.NO_ROOM.ending();
         } catch (RefusedException e) {
-            return e.reply().detail() + EngineRefusal.DENIED.ending();
+            // If the ending were cut off, the words of a long name would take its place.
+            return ControlCodec.detail(e.reply().detail(), EngineRefusal.DENIED.ending());
         }
     }
 
