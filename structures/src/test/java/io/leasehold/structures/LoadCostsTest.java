@@ -67,6 +67,22 @@ final class LoadCostsTest {
         }
     }
 
+    /// Other callers would wait for such a claim until it lapses.
+    @Test
+    void aLoaderThatAsksForItsOwnKeyLeavesNoClaim() {
+        try (TestCluster cluster = start(1)) {
+            var cache = cache(cluster.connect());
+
+            assertThat(cache.get(1, _ -> {
+                cache.remove(1);
+                assertThat(catchThrowable(() -> cache.get(1, _ -> 2))).isInstanceOf(IllegalStateException.class);
+                return 1;
+            })).isOne();
+
+            assertThat(cache.stats().loads()).isOne();
+        }
+    }
+
     @Test
     void aPrincipalThatMayNoLongerWriteStillHits() {
         try (TestCluster cluster = start(1)) {

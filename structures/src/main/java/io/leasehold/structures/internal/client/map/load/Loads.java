@@ -83,7 +83,8 @@ public final class Loads<K, V> {
             byte[] bytes = calls.encode(key);
             Supplier<KeyCall.@Nullable Reply> attempt =
                     () -> calls.store().<KeyCall.@Nullable Reply>onKey(bytes, map -> map.tryReadOrClaim(bytes));
-            return calls.isCutOff(key) || !ManagedProtocol.areLengths(bytes.length, 0) ? null
+            // The load of a key that this thread is loading already fails, and would leave its claim to lapse.
+            return calls.isCutOff(key) || !ManagedProtocol.areLengths(bytes.length, 0) || ownFlightOf(bytes) != null ? null
                     : CacheCalls.<KeyCall.@Nullable Reply>briefly(attempt);
         } catch (LeaseException e) {
             if (!isStrict && (Retry.isOutage(e) || e instanceof OutcomeUnknownException)) {
@@ -210,7 +211,11 @@ public final class Loads<K, V> {
     }
 
     private @Nullable Flight ownFlight(K key) {
-        return flights.find(new Flight.Key(calls.name, ByteBuffer.wrap(calls.encode(key))), Flight::isOwn);
+        return ownFlightOf(calls.encode(key));
+    }
+
+    private @Nullable Flight ownFlightOf(byte[] key) {
+        return flights.find(new Flight.Key(calls.name, ByteBuffer.wrap(key)), Flight::isOwn);
     }
 
     /// See [ManagedProtocol#DOOM].
