@@ -159,9 +159,9 @@ record NodeNames(SessionCore core) {
     }
 
     /// The caller of the allocation `target`, if the node offers calls.
-    Optional<Caller> caller(TargetIdentity target) {
+    Optional<Caller> caller(TargetIdentity target, boolean keepsSession) {
         requireThisEpoch(target);
-        return core.resumable().kept().caller(target.id());
+        return (keepsSession ? core.resumable().kept() : core).caller(target.id());
     }
 
     private void requireThisEpoch(TargetIdentity within) {

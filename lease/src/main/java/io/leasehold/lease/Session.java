@@ -452,7 +452,16 @@ public final class Session implements AutoCloseable {
     /// @throws NoSuchNameException if the node has restarted since
     public Optional<Caller> caller(NamedMemory memory) {
         TargetIdentity identity = TargetIdentity.of(memory);
-        return new NodeNames(nodes.at(identity.node())).caller(identity);
+        return new NodeNames(nodes.at(identity.node())).caller(identity, true);
+    }
+
+    /// As [#caller], but the session may still end as idle. The caller is of no use from then on.
+    ///
+    /// @hidden
+    @InternalApi
+    public Optional<Caller> callerUntilIdle(NamedMemory memory) {
+        TargetIdentity identity = TargetIdentity.of(memory);
+        return new NodeNames(nodes.at(identity.node())).caller(identity, false);
     }
 
     /// Prepares for calls of a provider in the background, while the caller looks their target up.

@@ -120,6 +120,26 @@ final class ConnectCostsTest {
         }
     }
 
+    /// The first lookup asks all members. Only the catalogue's leader and the counter's node are needed afterwards.
+    @Test
+    void aLookupKeepsNoSessionAtTheOtherMembers(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll(); Cluster view = Cluster.parse(cluster.list())) {
+            Leasehold owner = cluster.connect();
+            owner.counter("visits").open().set(2);
+            prices(owner).replicas(3).open().put(1, 2);
+            view.setIdleTimeout(Duration.ofMillis(400));
+            try (Leasehold client = Leasehold.builder().cluster(view).options(OVER_TCP).connect()) {
+                Session session = client.session();
+                assertThat(client.counter("visits").open().get()).isEqualTo(2);
+                Await.until(TestCluster.LONG, "a member has no session",
+                        () -> !session.nodes().stream().allMatch(session.roster()::isConnected));
+
+                assertThat(client.members().list()).hasSize(3).allMatch(Members.Member::isResponding);
+                readPrice(client);
+            }
+        }
+    }
+
     @Test
     void aClientConnectsAheadOnlyToTheFirstNodesOfALongList() {
         try (TestCluster cluster = TestCluster.inMemory(CONNECTED_AHEAD_MAX + 4).memory(1 << 20).startAll()) {

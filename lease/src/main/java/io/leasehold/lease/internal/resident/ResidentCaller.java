@@ -42,6 +42,14 @@ public interface ResidentCaller extends Caller {
     /// @param lingerNanos how long the calling thread stays to read the response itself, if no other thread is reading
     CompletableFuture<byte[]> park(String provider, byte[] request, boolean isUpdate, Duration timeout, long lingerNanos);
 
+    /// Keeps the session from going idle, for good or until [#releaseSession()].
+    ///
+    /// @return false if it has ended as idle already
+    boolean holdSession(boolean isForGood);
+
+    /// Ends a hold that was not for good.
+    void releaseSession();
+
     /// The way to read the heap without the node's processor.
     HeapViewer viewer();
 

@@ -200,6 +200,20 @@ public final class SessionCalls {
         }
 
         @Override
+        public boolean holdSession(boolean isForGood) {
+            if (!isForGood) {
+                return state.holdings().enter();
+            }
+            state.holdings().keep();
+            return !state.isIdle();
+        }
+
+        @Override
+        public void releaseSession() {
+            state.holdings().leave();
+        }
+
+        @Override
         public HeapViewer viewer() {
             return views.viewerOf(allocation);
         }

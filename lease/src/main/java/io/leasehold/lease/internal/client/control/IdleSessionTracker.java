@@ -90,11 +90,13 @@ public final class IdleSessionTracker {
 
     /// Keeps the session until its owner or the node ends it.
     public void keep() {
-        lock.lock();
-        try {
-            isKept = true;
-        } finally {
-            lock.unlock();
+        if (!isKept) {
+            lock.lock();
+            try {
+                isKept = true;
+            } finally {
+                lock.unlock();
+            }
         }
     }
 

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.cluster;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
@@ -18,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 public final class Links {
     /// A node that has refused a connection is left alone for so long.
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /// The first try may find a link that has gone idle.
+    private static final int HOLD_TRIES = 2;
 
     private final IntFunction<List<Supplier<Session>>> routes;
     private final LongSupplier clock;
@@ -49,15 +53,44 @@ public final class Links {
         this.clock = clock;
     }
 
-    /// The link to a node.
+    /// The link to a node. Its session never goes idle from now on, so a replicated structure does not depend on room for another.
     ///
     /// @throws NodeUnavailableException if there is none within `wait`
     /// @throws IllegalStateException if the program has closed its session
     public Link to(int node, Duration wait) {
-        Attempt attempt = attempts.get(node);
-        if (attempt == null || isOver(attempt)) {
-            attempt = Objects.requireNonNull(attempts.compute(node, (_, last) -> last == null || isOver(last) ? start(node, last) : last));
+        return hold(node, wait, true);
+    }
+
+    /// Applies `use` to the link to a node that the client may never need again, so its session may go idle afterwards. It fails as
+    /// [#to] does.
+    <T> T visit(int node, Duration wait, Function<Link, T> use) {
+        Link link = hold(node, wait, false);
+        try {
+            return use.apply(link);
+        } finally {
+            link.caller.releaseSession();
         }
+    }
+
+    private Link hold(int node, Duration wait, boolean isForGood) {
+        for (int i = 0; i < HOLD_TRIES; i++) {
+            Attempt attempt = attempt(node, isForGood);
+            Link link = await(node, attempt, wait);
+            if (link.caller.holdSession(isForGood)) {
+                return link;
+            }
+            attempts.remove(node, attempt);
+        }
+        throw NodeUnavailableException.of("the connection to node " + node + " has ended as idle before its first call", null);
+    }
+
+    private Attempt attempt(int node, boolean isForGood) {
+        Attempt known = attempts.get(node);
+        return known != null && !isOver(known) ? known : Objects.requireNonNull(
+                attempts.compute(node, (_, last) -> last == null || isOver(last) ? start(node, last, isForGood) : last));
+    }
+
+    private static Link await(int node, Attempt attempt, Duration wait) {
         try {
             return Uninterruptibles.getUninterruptibly(attempt.link, wait);
         } catch (TimeoutException e) {
@@ -77,13 +110,13 @@ public final class Links {
         };
     }
 
-    private Attempt start(int node, @Nullable Attempt last) {
+    private Attempt start(int node, @Nullable Attempt last, boolean isForGood) {
         int route = last == null || !last.link.isCompletedExceptionally() ? 0 : last.route + 1;
-        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route), Threads.upkeep("leasehold-link")::start), route,
-                clock.getAsLong());
+        return new Attempt(CompletableFuture.supplyAsync(() -> connect(node, route, isForGood), Threads.upkeep("leasehold-link")::start),
+                route, clock.getAsLong());
     }
 
-    private Link connect(int node, int route) {
+    private Link connect(int node, int route, boolean isForGood) {
         List<Supplier<Session>> all = routes.apply(node);
         if (all.isEmpty()) {
             throw NodeUnavailableException.of("its address is unknown", null);
@@ -93,7 +126,8 @@ public final class Links {
             throw NodeUnavailableException.of("its address leads to another node, or to one without --data", null);
         }
         session.prepareCalls();
-        return new Link(session, (ResidentCaller) session.caller(session.open(Request.TARGET)).orElseThrow(),
+        NamedMemory target = session.open(Request.TARGET);
+        return new Link(session, (ResidentCaller) (isForGood ? session.caller(target) : session.callerUntilIdle(target)).orElseThrow(),
                 new AtomicBoolean(true), new AtomicLong());
     }
 

@@ -239,7 +239,7 @@ public final class Peers {
     /// @throws OutcomeUnknownException if the request was sent, and its response was lost
     /// @throws NodeUnavailableException if it was not sent, or the node belongs to another cluster
     public Response call(int node, byte[] request, Duration timeout) {
-        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO));
+        return call(node, request, timeout, () -> callOnce(node, link(node), request, timeout));
     }
 
     /// As [#call], but waits until `deadline` for as long as the node [may lead][#mayLead] `group`. To give up on a leader that is only
@@ -247,12 +247,12 @@ public final class Peers {
     Response callLeader(int node, int group, byte[] request, Duration timeout, RetryDeadline deadline) {
         // The question takes the second half, so a silent node costs no more than `timeout`.
         Duration half = timeout.dividedBy(2).plusNanos(1);
-        return call(node, request, CONNECT_WAIT, timeout, (link, bytes) -> {
+        return call(node, request, timeout, () -> callInItsVersion(link(node), request, (link, bytes) -> {
             Stake.raise();
             return callBySession(node, link, bytes, half,
                     () -> deadline.isOver() || !mayLead(node, link, group, Comparators.min(half, deadline.remaining())) ? Duration.ZERO
                             : Comparators.min(half, deadline.remaining()));
-        });
+        }));
     }
 
     /// Whether the node may still lead the group. It asks on the link that carries the request, since only that link's health matters.
@@ -275,15 +275,19 @@ public final class Peers {
         }
     }
 
-    private Response call(int node, byte[] request, Duration connectWait, Duration timeout, Exchange exchange) {
+    private Response call(int node, byte[] request, Duration timeout, Supplier<Response> byLink) {
         byte[] bytes = shortcut.call(node, request, timeout);
-        Response response = bytes != null ? Response.decode(bytes) : callInItsVersion(links.to(node, connectWait), request, exchange);
+        Response response = bytes != null ? Response.decode(bytes) : byLink.get();
         if (response.answer() instanceof NodeAnswer.OtherCluster) {
             shortcut.reject(node);
             links.reject(node);
             throw NodeUnavailableException.of("node " + node + " belongs to another cluster", null);
         }
         return response;
+    }
+
+    private static Response callOnce(int node, Links.Link link, byte[] request, Duration timeout) {
+        return callInItsVersion(link, request, (same, bytes) -> callBySession(node, same, bytes, timeout, () -> Duration.ZERO));
     }
 
     private static Response callInItsVersion(Links.Link link, byte[] request, Exchange exchange) {
@@ -328,9 +332,13 @@ public final class Peers {
     }
 
     private Optional<Response> ask(int node, Request request, Duration timeout) {
+        return ask(node, request, timeout, bytes -> callOnce(node, links.to(node, timeout), bytes, timeout));
+    }
+
+    private Optional<Response> ask(int node, Request request, Duration timeout, Function<byte[], Response> byLink) {
+        byte[] bytes = request.encode();
         try {
-            Response response = call(node, request.encode(), timeout, timeout,
-                    (link, bytes) -> callBySession(node, link, bytes, timeout, () -> Duration.ZERO));
+            Response response = call(node, bytes, timeout, () -> byLink.apply(bytes));
             failures.remove(node);
             return Optional.of(response);
         } catch (LeaseException e) {
@@ -339,7 +347,8 @@ public final class Peers {
         }
     }
 
-    /// Sends a request that changes nothing to several nodes at once, and returns the first response that is no redirection.
+    /// Sends a request that changes nothing to several nodes at once, and returns the first response that is no redirection. That keeps
+    /// no session from going idle, since the client may never need most of them.
     ///
     /// @return empty if none comes within about `timeout`
     Optional<ClusterClient.Reply> askAll(List<Integer> nodes, Request request, Duration timeout) {
@@ -347,7 +356,8 @@ public final class Peers {
         AtomicInteger left = new AtomicInteger(nodes.size());
         nodes.forEach(node -> Threads.upkeep("leasehold-peers").start(() -> {
             try {
-                ask(node, request, timeout).filter(response -> !response.isRedirection())
+                ask(node, request, timeout, bytes -> links.visit(node, timeout, link -> callOnce(node, link, bytes, timeout)))
+                        .filter(response -> !response.isRedirection())
                         .ifPresent(response -> first.complete(Optional.of(new ClusterClient.Reply(node, response))));
             } catch (IllegalStateException _) {
                 // The program has closed its session, as the caller's next step finds.
