@@ -10,6 +10,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class KnownMembers {
     /// A longer list is searched for a node only once it has proved to be out of order.
     private static final int SEARCHED_MAX = 16;
+    private static final List<Integer> FIRST_CANDIDATES = IntStream.range(0, REGISTRARS).boxed().toList();
 
     private final Seeds seeds;
     private final String provider;
@@ -213,25 +215,32 @@ public final class KnownMembers {
 
     /// The candidates for the roles of registrar and lock node, by seniority, so that a node which joins takes over no role. Only the
     /// roster decides this, because clients may have discovered different nodes.
-    private Stream<Integer> candidates() {
-        return Stream.concat(IntStream.range(0, REGISTRARS).boxed(), listings.tailMap(REGISTRARS).keySet().stream())
-                .sorted(Comparator.comparingLong(node -> listing(node).map(Listing::generation).orElse(0L)));
+    private List<Integer> candidates() {
+        List<Integer> candidates = new ArrayList<>(FIRST_CANDIDATES);
+        candidates.addAll(listings.tailMap(REGISTRARS).keySet());
+        candidates.sort(Comparator.comparingLong(node -> listing(node).map(Listing::generation).orElse(0L)));
+        return candidates;
     }
 
     /// Released clients need node 0 among them, even if it has been replaced.
     List<Integer> registrars() {
-        return Stream.concat(Stream.of(0), candidates()).distinct().filter(this::isActive).limit(REGISTRARS).toList();
+        List<Integer> active = candidates();
+        active.removeIf(node -> node == 0);
+        active.addFirst(0);
+        active.removeIf(node -> !isActive(node));
+        return List.copyOf(active.subList(0, Math.min(REGISTRARS, active.size())));
     }
 
     /// The registrars that this client has heard of, or any three members if it knows none of them.
     List<Integer> knownRegistrars() {
         List<Integer> known = numbers();
-        List<Integer> registrars = registrars().stream().filter(known::contains).toList();
+        List<Integer> registrars = new ArrayList<>(registrars());
+        registrars.retainAll(known);
         return registrars.isEmpty() ? known.stream().limit(REGISTRARS).toList() : registrars;
     }
 
     int lockNode() {
-        return candidates().filter(node -> !hasLeft(node)).findFirst().orElse(0);
+        return candidates().stream().filter(node -> !hasLeft(node)).findFirst().orElse(0);
     }
 
     Optional<EndpointAddress> listed(int node) {

@@ -1,6 +1,5 @@
 package io.leasehold.lease.internal.client.session;
 
-import com.google.common.collect.Maps;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.internal.client.control.ParallelQuery;
@@ -12,6 +11,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.Feature;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -121,11 +122,13 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
     @Override
     public void compare() {
         List<Integer> registrars = members().knownRegistrars();
-        List<Integer> open = registrars.stream().filter(this::isConnected).toList();
+        List<Integer> open = new ArrayList<>(registrars);
+        open.removeIf(node -> !isConnected(node));
         int missing = registrars.size() / 2 + 1;
-        Map<Integer, BooleanSupplier> asked = Maps.toMap(open.subList(0, Math.min(missing, open.size())), this::askWitness);
-        for (int node : open) {
-            missing -= missing > 0 && asked.getOrDefault(node, () -> isWitness(node)).getAsBoolean() ? 1 : 0;
+        BooleanSupplier[] asked = new BooleanSupplier[Math.min(missing, open.size())];
+        Arrays.setAll(asked, i -> askWitness(open.get(i)));
+        for (int i = 0; i < open.size() && missing > 0; i++) {
+            missing -= (i < asked.length ? asked[i].getAsBoolean() : isWitness(open.get(i))) ? 1 : 0;
         }
         if (missing > 0) {
             int needed = missing;
