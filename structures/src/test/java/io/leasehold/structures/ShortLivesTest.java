@@ -6,15 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeCounts;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Tier;
+import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -140,6 +145,37 @@ final class ShortLivesTest {
                 clients.getLast().destroyMap(name);
             }
             Await.until(LONG, "no heap is left", () -> cluster.sum(NodeCounts::heapBytes) == 0);
+        }
+    }
+
+    /// A registrar that was cut off keeps an entry and a heap of a life that the others have replaced.
+    @Test
+    void aDestroyThatHitsOnlyAnEarlierLifeDoesNotReportSuccess() {
+        try (TestCluster cluster = cluster(3).startAll()) {
+            Leasehold client = cluster.connect();
+            Leasehold other = cluster.connect();
+            client.counter("c").open().close();
+            int home = other.session().openHeap("c").root().node();
+            long earlier = IntStream.range(0, 3).mapToLong(node -> replaceEntry(other.session().on(node), "c", 0)).min().orElseThrow();
+            other.counter("c").open().close();
+            long _ = replaceEntry(other.session().on(home), "c", earlier);
+
+            assertThatThrownBy(() -> client.destroyCounter("c")).isInstanceOf(OutcomeUnknownException.class);
+            client.destroyCounter("c");
+
+            assertThatThrownBy(() -> other.session().openHeap("c")).isInstanceOf(NoSuchNameException.class);
+            Await.until(LONG, "no heap is left", () -> cluster.sum(NodeCounts::heapBytes) == 0);
+        }
+    }
+
+    /// Returns the word that the registrar has had for the heap `name`.
+    private static long replaceEntry(Session registrar, String name, long word) {
+        try (Lease entry = registrar.acquire(LeaseRequest.write(registrar.open("catalogue/heap/" + name).address(), 2 * Long.BYTES,
+                Duration.ofSeconds(5)).autoExtended())) {
+            long[] before = new long[1];
+            entry.read(0, MemorySegment.ofArray(before));
+            entry.write(0, MemorySegment.ofArray(new long[] {word, word}));
+            return before[0];
         }
     }
 

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.client.lookup;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyKind;
@@ -29,6 +30,7 @@ public record ClusterRemoval(long word, boolean isDestroyed, boolean isComplete)
     /// Destroys what `name` means if it is a `kind`, as far as nothing is unusual.
     ///
     /// @param likely the word that the name had when the client opened it, or 0
+    /// @throws OutcomeUnknownException if that life may have been destroyed, and a registrar has another
     public static ClusterRemoval run(SessionNodes nodes, String name, String kind, long likely) {
         Registrars registrars = Registrars.of(nodes);
         if (!registrars.areSettled() || !registrars.atHand().equals(registrars.all())) {
@@ -40,13 +42,23 @@ public record ClusterRemoval(long word, boolean isDestroyed, boolean isComplete)
             Optional<Round.Sent> early = destroyRoot(nodes, round, new DestroyKind(name, likely, kind));
             Map<Integer, NameView> views = registrars.await(lookups);
             boolean isKnown = registrars.vouchFor(views);
-            if (early.isPresent() && (!isKnown || registrars.entries(views).stream().anyMatch(entry -> entry.word() == likely))) {
-                return after(early.get(), nodes, round, new DestroyLife(name, likely));
+            if (early.isPresent() && mayHaveDestroyed(early.get())) {
+                if (registrars.entries(views).stream().anyMatch(entry -> entry.word() != 0 && entry.word() != likely)) {
+                    ClusterRemoval _ = after(early.get(), nodes, round, new DestroyLife(name, likely));
+                    // The other life may be older than this call, or a rival may have created it since, and then it has to stay.
+                    throw OutcomeUnknownException.of("the structure that this client has opened as '" + name + "' may have been"
+                            + " destroyed, but a node has another under that name, which stays: look the name up", null);
+                }
+                return isKnown ? after(early.get(), nodes, round, new DestroyLife(name, likely)) : new ClusterRemoval(likely, false, false);
             }
             long word = isKnown ? registrars.agreedWord(views) : 0;
             return destroyRoot(nodes, round, new DestroyKind(name, word, kind))
                     .map(sent -> after(sent, nodes, round, new DestroyLife(name, word))).orElse(NONE);
         }
+    }
+
+    private static boolean mayHaveDestroyed(Round.Sent root) {
+        return root.await(Done.class).isPresent() || root.isInDoubt();
     }
 
     private static Optional<Round.Sent> destroyRoot(SessionNodes nodes, Round round, DestroyKind request) {
