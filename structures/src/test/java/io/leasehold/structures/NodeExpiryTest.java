@@ -10,6 +10,7 @@ import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.internal.client.handle.Handle;
 import io.leasehold.structures.internal.client.map.engine.JanitorTimer;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
@@ -26,6 +27,7 @@ import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +90,27 @@ final class NodeExpiryTest {
 
         Await.until(LONG, "the engine has ended", () -> !hasEngine());
         assertThat(map(session, path)).isEqualTo(entries(0, 100));
+    }
+
+    /// A handle that calls does not visit the partitions that its program leaves alone, so their nodes have to do without it.
+    @ParameterizedTest
+    @EnumSource(names = {"CALLS", "ONE_SIDED"})
+    void entriesGoInAllPartitions_alsoAtANodeThatHasRestarted(AccessPath path) {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll()) {
+            Function<AccessPath, RemoteHashMap<Integer, Integer>> open =
+                    by -> cluster.connect().map("map", Codec.INT, Codec.INT).options(OPTIONS).path(by).recreateIfLost().open();
+            open.apply(AccessPath.CALLS).close();
+            cluster.kill(2);
+            cluster.start(2);
+            try (var writer = open.apply(path)) {
+                writer.putAll(entries(0, 100));
+                writer.putAll(entries(100, 1000), BRIEF);
+            }
+
+            try (var reader = open.apply(AccessPath.ONE_SIDED)) {
+                Await.until(LONG, "only the lasting entries count", () -> reader.size() == 100);
+            }
+        }
     }
 
     @Test

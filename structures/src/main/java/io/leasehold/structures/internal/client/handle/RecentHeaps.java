@@ -13,6 +13,8 @@ public final class RecentHeaps {
 
     private final Map<String, Recent> byName = new ConcurrentHashMap<>();
 
+    /// A heap without its sighting.
+    ///
     /// @param isServed whether the node's engine has admitted the client
     public record Recent(RemoteHeap heap, boolean isOfCluster, boolean isServed) {
     }

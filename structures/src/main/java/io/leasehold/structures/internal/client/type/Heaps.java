@@ -75,6 +75,7 @@ public record Heaps(Opener opener, @Nullable RemoteHeap found) {
         public Blueprint blueprint(BuildingSite site, Description wanted, HandleSettings settings) {
             return site.oneHeap(rootBytes.applyAsLong(site.now()), creation == null || !site.calls() ? null : creation.get());
         }
+
         @Override
         public Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options) {
             return heaps.open(wanted, settings, options, this);

@@ -5,6 +5,7 @@ import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.internal.names.HeapSighting;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.names.RootWord;
 import io.leasehold.structures.internal.client.handle.RootCalls;
@@ -81,7 +82,8 @@ public final class TableImage {
     }
 
     static Stream<RemoteHeap> seenPieces(RemoteHeap root) {
-        return Stream.ofNullable(root.sighting()).flatMap(seen -> seen.pieces().stream());
+        HeapSighting<RemoteHeap> seen = root.sighting();
+        return seen == null ? Stream.empty() : seen.pieces().stream();
     }
 
     /// The root of a map that its lookup has seen, unless a copy had other traits.
