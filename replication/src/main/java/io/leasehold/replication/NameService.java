@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /// @param members reaches the other members as this node
 /// @param slow runs what would hold up the connection's thread or the proposer's
 record NameService(String principal, Request.Conduct request, ReplicaAccessPolicy guard, Proposer proposer, Groups groups,
-        ClusterClient members, Executor slow) {
+        ClusterClient members, Executor slow, MemberWaits waits) {
     /// A client's attempt outlasts each of these waits.
     private static final TimeLimit MEMBER_TIMEOUT = TimeLimit.fixed(Duration.ofMillis(500));
     private static final Duration START_TIMEOUT = Duration.ofSeconds(1);
@@ -105,7 +105,7 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
     private CompletableFuture<Response> create(Spec spec) {
         Stream<Integer> nodes = groups.catalogue().layout().members().stream().filter(one -> one.isActive() || one.isLeaving())
                 .map(Layout.Member::node);
-        return forAll(nodes, node -> vet(node, spec)).thenCompose(isClear -> !isClear ? declined()
+        return forAll(nodes, node -> waits.attempt(() -> vet(node, spec)).orElse(false)).thenCompose(isClear -> !isClear ? declined()
                 : proposer.propose(request.command(), null, 0).thenApplyAsync(this::announce, slow));
     }
 
@@ -131,13 +131,22 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
         // This entry tells the followers that the last is committed, so they start their replicas without waiting for a heartbeat.
         CompletableFuture<Response> _ = proposer.propose(Command.repeatable(0, new Operation.Find("")), null, 0);
         // The client would otherwise poll a new group for its first leader.
+        Optional<Boolean> _ = waits.attempt(() -> awaitLeaders(listing));
+        return brief(listing);
+    }
+
+    /// Returns whether this node has heard of a leader for each of its replicas of the structure.
+    private boolean awaitLeaders(NodeAnswer.Listing listing) {
         List<Integer> local = placesOf(listing.structure()).map(Place::group).distinct()
                 .filter(group -> listing.layout().holders(group).contains(groups.self())).toList();
         RetryDeadline deadline = TimeLimit.fixed(START_TIMEOUT).start(members.pacing(), "starting a group");
-        while (!local.stream().allMatch(group -> leadOf(group).isPresent()) && !deadline.isOver()) {
+        while (!local.stream().allMatch(group -> leadOf(group).isPresent())) {
+            if (deadline.isOver()) {
+                return false;
+            }
             Uninterruptibles.sleepUninterruptibly(START_POLL);
         }
-        return brief(listing);
+        return true;
     }
 
     private CompletableFuture<Response> destroy(Operation.Destroy destroy) {
@@ -168,10 +177,12 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
     }
 
     private Optional<NodeAnswer> runErrand(Layout layout, Place place, Operation operation) {
-        members.peers().learn(layout);
         try {
-            RetryDeadline deadline = MEMBER_TIMEOUT.start(members.pacing(), "an errand");
-            return Optional.of(members.ask(place.group(), new Request.Errand(place.slot(), operation), deadline).response().answer());
+            return waits.attempt(() -> {
+                members.peers().learn(layout);
+                RetryDeadline deadline = MEMBER_TIMEOUT.start(members.pacing(), "an errand");
+                return members.ask(place.group(), new Request.Errand(place.slot(), operation), deadline).response().answer();
+            });
         } catch (LeaseException | IllegalStateException _) {
             return Optional.empty();
         }

@@ -61,6 +61,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     /// Ratis may block, as to store a vote, and the thread of a session's connection must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
+    private final MemberWaits memberWaits = new MemberWaits();
 
     /// How a request has come.
     ///
@@ -294,7 +295,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         }
         if (request.body() instanceof Request.Conduct conduct) {
             return catalogue.layout().cluster() == 0 ? CompletableFuture.completedFuture(proposer.redirect())
-                    : new NameService(call.principal(), conduct, guard, proposer, all, host.members(), raftThreads)
+                    : new NameService(call.principal(), conduct, guard, proposer, all, host.members(), raftThreads, memberWaits)
                             .serve(create -> isFull(call, create));
         }
         if (!(request.body() instanceof Request.Propose(Command command) && command.operation() instanceof Operation.OnCatalogue known)) {

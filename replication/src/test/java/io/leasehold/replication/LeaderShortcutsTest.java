@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Maps;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -17,11 +20,13 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
@@ -30,9 +35,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +61,20 @@ final class LeaderShortcutsTest {
 
     private static Place placeOf(ClusterClient raw, String name) {
         return raw.onCatalogue(new Operation.Find(name), raw.begin("test")).structure().orElseThrow().places().getFirst();
+    }
+
+    private static Spec specOf(ClusterClient raw, String name) {
+        return raw.onCatalogue(new Operation.Find(name), raw.begin("test")).structure().orElseThrow().spec();
+    }
+
+    private static Request.Conduct conducting(Command command) {
+        return new Request.Conduct(command, true, false, "");
+    }
+
+    private static void assertDenied(TestCluster cluster, String principal, int group, Request.Body body) {
+        ClusterClient raw = Replicas.raw(cluster.session(principal));
+        assertThatThrownBy(() -> raw.ask(group, body, raw.begin("test")), "%s of a %s", body, principal)
+                .isInstanceOf(AccessDeniedException.class);
     }
 
     private static Map<Integer, String> entries(int count, int length) {
@@ -129,6 +153,100 @@ final class LeaderShortcutsTest {
             assertThat(raw.tell(place.group(), attempts.getFirst(), raw.begin("test")).response().answer())
                     .isInstanceOf(NodeAnswer.Forgotten.class);
             assertThat(map).isEqualTo(Map.of(1, "later"));
+        }
+    }
+
+    @Test
+    void aLateRequestToCreateBringsNothingBack_afterItsRetryHasFoundTheName() {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold other = cluster.connect();
+            map(other, "m", 1).close();
+            ClusterClient raw = Replicas.raw(other.session());
+            Operation.CreateSpread create = new Operation.CreateSpread(new Operation.Create(specOf(raw, "m"), 1, List.of(), 1), false);
+            AtomicReference<byte[]> delayed = new AtomicReference<>();
+            Peers peers = new Peers(Peers.Seeds.of(cluster.connect().session()), (_, request, _) -> {
+                if (Request.decode(request).body() instanceof Request.Conduct && delayed.compareAndSet(null, request)) {
+                    throw OutcomeUnknownException.of("the request is still on its way", null);
+                }
+                return null;
+            }, System::nanoTime);
+            ClusterClient opener = new ClusterClient(peers, raw.timeout(), raw.pacing(), new Random(0));
+            assertThat(placeOf(opener, "m")).isNotNull();
+
+            assertThat(opener.conduct(create, LeaderShortcutsTest::conducting, () -> { }, opener.begin("test")))
+                    .containsInstanceOf(NodeAnswer.Briefing.class);
+            other.destroyMap("m");
+            NodeAnswer late = raw.peers().call(0, delayed.get(), LONG).answer();
+            assertThat(other.list()).isEmpty();
+            assertThat(late).isInstanceOf(NodeAnswer.Forgotten.class);
+        }
+    }
+
+    @Test
+    void eachRequestNeedsTheRightsOfItsSteps() {
+        AccessPolicy policy = new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return switch (principal) {
+                    case "stranger" -> !target.name().equals("m");
+                    case "reader" -> rights.equals(Set.of(AccessRight.READ));
+                    case "writer" -> !target.equals(ReplicaAccessPolicy.RAFT);
+                    default -> true;
+                };
+            }
+
+            @Override
+            public boolean allowsDestroying(String principal, Target target) {
+                return !principal.equals("writer") && allows(principal, target, Set.of(AccessRight.WRITE));
+            }
+        };
+        try (TestCluster cluster = TestCluster.durable(root, 1).options(usual -> usual.withPolicy(policy)).startAll()) {
+            Leasehold owner = cluster.connect();
+            RemoteHashMap<Integer, String> map = map(owner, "m", 1);
+            map.put(1, "kept");
+            ClusterClient raw = Replicas.raw(owner.session());
+            Place place = placeOf(raw, "m");
+            Spec spec = specOf(raw, "m");
+            Function<Operation, Command> command = operation -> new Command(UUID.randomUUID(), 1, 1, place.slot(), operation);
+            Operation create = new Operation.CreateSpread(new Operation.Create(spec, 1, List.of(), 1), false);
+
+            assertDenied(cluster, "stranger", 0, conducting(command.apply(new Operation.Find("m"))));
+            assertDenied(cluster, "stranger", 0, conducting(command.apply(create)));
+            assertDenied(cluster, "stranger", place.group(), new Request.Fetch(place.slot(), List.of(ArrayCodec.encode(Codec.INT, 1))));
+            assertDenied(cluster, "reader", place.group(), new Request.Clear(command.apply(new Operation.Count()), 0, 1000));
+            assertDenied(cluster, "writer", 0, conducting(command.apply(new Operation.Destroy(Spec.Kind.MAP, "m"))));
+            assertDenied(cluster, "writer", place.group(), new Request.Errand(place.slot(), new Operation.Drop()));
+            assertDenied(cluster, "writer", 0, new Request.Vet(spec));
+            assertThat(map).isEqualTo(Map.of(1, "kept"));
+
+            owner.destroyMap("m");
+            ClusterClient reader = Replicas.raw(cluster.session("reader"));
+            assertThat(reader.tell(0, conducting(command.apply(create)), reader.begin("test")).response().isDeclined()).isTrue();
+            assertThat(owner.list()).isEmpty();
+        }
+    }
+
+    @Test
+    void fewThreadsOfTheLeaderWaitForAGroupThatIsDown() {
+        try (TestCluster cluster = TestCluster.durable(root, 3).startAll()) {
+            cluster.awaitFormed();
+            Leasehold client = cluster.connect();
+            int down = (Replicas.leader(client, 0) + 1) % 3;
+            client.queue("q", Codec.INT).timeout(LONG).replicasOn(down).open().close();
+            cluster.stop(down);
+            ClusterClient raw = Replicas.raw(client.session());
+            Request.Conduct lookup = new Request.Conduct(Command.repeatable(0, new Operation.Find("q")), true, true, "");
+
+            List<CompletableFuture<NodeAnswer.Briefing>> lookups = IntStream.range(0, 3 * MemberWaits.THREADS_MAX).mapToObj(
+                    _ -> CompletableFuture.supplyAsync(() -> raw.lookUp(lookup, raw.begin("test")), Thread::startVirtualThread)).toList();
+            Await.until(LONG, "all lookups have ended", () -> {
+                assertThat(Thread.getAllStackTraces().values().stream().filter(stack -> Stream.of(stack)
+                        .anyMatch(frame -> frame.getClassName().equals(ClusterClient.class.getName()))
+                        && Stream.of(stack).anyMatch(frame -> frame.getClassName().equals(NameService.class.getName()))).count())
+                        .isLessThanOrEqualTo(MemberWaits.THREADS_MAX);
+                return lookups.stream().allMatch(CompletableFuture::isDone);
+            });
+            assertThat(lookups).allSatisfy(one -> assertThat(one.join().listing().structure()).isPresent());
         }
     }
 

@@ -171,6 +171,7 @@ final class ReplicatedCostsTest {
     }
 
     @Test
+    @SuppressWarnings("LockNotBeforeTry") // Nothing runs under the lock.
     void aFreeLockIsTakenInOneAndReleasedInOne_whileOthersCreateStructures() throws Exception {
         RemoteLock lock = far.lock("report");
         assertThat(steps.fewest(2, () -> map(near, newName(), 1), () -> {

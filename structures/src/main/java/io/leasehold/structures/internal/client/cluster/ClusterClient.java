@@ -246,6 +246,12 @@ public final class ClusterClient {
         LeaderSearch search = search(CATALOGUE, true, deadline).tentative();
         Response response = onLane(deadline, lane -> {
             Response first = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, change, command -> () -> request.apply(command));
+            if (search.isInDoubt() && change instanceof Operation.CreateSpread && first.answer() instanceof NodeAnswer.Briefing) {
+                // A leader that finds the name logs nothing on the lane, so a late attempt could create it again once it is destroyed.
+                lane.sequence++;
+                Response fence = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, new Operation.Find(""), ClusterClient::proposing);
+                NodeAnswer.Listing _ = expect(fence.answer(), NodeAnswer.Listing.class, deadline);
+            }
             if (!first.isDeclined() || !search.isInDoubt()) {
                 return first;
             }
