@@ -72,7 +72,9 @@ final class DeposedLeaderTest {
             nodes.startAll().awaitFormed();
             AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
             var writer = open(nodes);
+            // A handle that reads seldom has the leader read, and takes no authority.
             var reader = open(nodes);
+            var oneSided = readerOn(nodes, System::nanoTime);
             // The witness breaks the assumption about clocks: its authority never ends, so it returns whatever the old copy has.
             var witness = readerOn(nodes, () -> Math.min(System.nanoTime(), stoppedNanos.get()));
             writer.put(KEY, "old");
@@ -81,6 +83,7 @@ final class DeposedLeaderTest {
             nodes.awaitMembers("node 0 leads", list -> Group.leader(list) == leader);
             Group.awaitWhole(nodes);
             assertThat(reader.get(KEY)).isEqualTo("old");
+            assertThat(oneSided.get()).endsWith("old");
             stoppedNanos.set(System.nanoTime());
             assertThat(witness.get()).endsWith("old");
 
@@ -91,6 +94,7 @@ final class DeposedLeaderTest {
             Await.until(TestCluster.LONG, "the write has ended", () -> !witness.get().isEmpty() && write.isDone());
             write.join();
 
+            assertThat(oneSided.get()).endsWith("new");
             assertThat(reader.get(KEY)).isEqualTo("new");
             assertThat(witness.get()).as("what the NIC of the deposed leader still serves").endsWith("old");
             assertThat(request).as("the request that stalls it").isNotCompleted();
