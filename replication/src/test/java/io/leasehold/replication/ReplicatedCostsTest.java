@@ -176,7 +176,11 @@ final class ReplicatedCostsTest {
         RemoteLock lock = far.lock("report");
         assertThat(steps.fewest(2, () -> map(near, newName(), 1), () -> {
             lock.lock();
-            lock.unlock();
+            try {
+                assertThat(lock.isHeldByCurrentThread()).isTrue();
+            } finally {
+                lock.unlock();
+            }
         }).roundTrips()).isEqualTo(2);
     }
 
