@@ -192,7 +192,7 @@ final class Acquisition {
         core.state().requireOpen(OPERATION);
         LeaseRequest request = LeaseRequest.write(core.address(0), LockCells.CELL_BYTES, term).withMaxLife(life).autoExtended();
         Acquire terms = acquire(core, request, false, new TimedWait(false));
-        LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : ReservedNames.entryWord(core.node(), nonce), clientMicros,
+        LeaseLock message = new LeaseLock(name, nonce == 0 ? 0 : ReservedNames.newWord(core.node(), nonce), clientMicros,
                 terms.unitNanos(), terms.units(), terms.maxLifeNanos());
         ControlCall call = ControlCall.within(Math.min(timeoutNanos, core.requestTimeoutNanos()), OPERATION, message, null);
         core.control().start(List.of(call));

@@ -94,7 +94,7 @@ final class Catalogue {
 
     /// A word for a new thing at `node`.
     long word(int node) {
-        return ReservedNames.entryWord(node, ids.get().getMostSignificantBits());
+        return ReservedNames.newWord(node, ids.get().getMostSignificantBits());
     }
 
     /// The name of an entry at the registrars.

@@ -44,6 +44,8 @@ public final class ReservedNames {
     private static final Pattern PIECE = Pattern.compile("(.+@[0-9a-f]{1,14})~([0-9a-f]{16})", Pattern.DOTALL);
     private static final Pattern ARENA_PART = Pattern.compile("(.+)/(cluster-)?part-[0-9a-f]{16}", Pattern.DOTALL);
     private static final long LIFE_MASK = (1L << ENTRY_LIFE_BITS) - 1;
+    /// The least life of nine hexadecimal digits.
+    private static final long PART_LIFE_MIN = 1L << 32;
 
     private ReservedNames() {
     }
@@ -131,8 +133,13 @@ public final class ReservedNames {
         return (int) (word >>> ENTRY_LIFE_BITS) & (Listing.NODES_MAX - 1);
     }
 
-    /// The word of an entry for a new thing at `node`.
-    public static long entryWord(int node, long random) {
+    /// The word of an entry for a new thing at `node`. Its life is never so short that [#isLikePart] would miss it.
+    public static long newWord(int node, long random) {
+        long word = entryWord(node, random);
+        return (word & LIFE_MASK) < PART_LIFE_MIN ? word | PART_LIFE_MIN : word;
+    }
+
+    private static long entryWord(int node, long random) {
         return Long.MIN_VALUE | ((long) node << ENTRY_LIFE_BITS) | (random >>> (Long.SIZE - ENTRY_LIFE_BITS));
     }
 }
