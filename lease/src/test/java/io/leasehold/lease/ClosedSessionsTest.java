@@ -43,8 +43,8 @@ final class ClosedSessionsTest implements RunSeed.Reported {
         Session keeper = Session.connect(device, node.address(), OPTIONS);
         NamedMemory named = keeper.openOrCreate("memory", BYTES);
         RemoteAddress memory = named.address();
-        new CallStorm(RunSeed.value(), ClosedSessionsTest::isPromised).type(Session.class, "on", "unprotected").type(Lease.class)
-                .confinedType(Batch.class)
+        new CallStorm(RunSeed.value(), ClosedSessionsTest::isPromised).type(Session.class, "on", "unprotected", "lookUp", "tryDestroy")
+                .type(Lease.class).confinedType(Batch.class)
                 .argument(RemoteAddress.class, (chance, _) -> memory.plus(chance.nextInt(BYTES)))
                 .argument(LeaseRequest.class, (chance, _) -> request(memory, chance))
                 .argument(Lease[].class, (_, pool) -> Stream.generate(() -> pool.any(Lease.class)).limit(128).toArray(Lease[]::new))
