@@ -30,6 +30,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,32 @@ final class EventCostsTest {
     void aReplicatedEventTakesOneMessage(@TempDir Path root) throws Exception {
         try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
             assertOneMessage(cluster, map(cluster.connect()).replicas(1).open());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void listenAsksAllPartitionsAtOnce(int replicas, @TempDir Path root) throws Exception {
+        try (TestCluster cluster = (replicas == 0 ? TestCluster.inMemory(3) : TestCluster.durable(root, 3)).over(Link.TCP).startAll();
+                LockStep steps = new LockStep(cluster.nodes().stream().mapToInt(TestNode::port).toArray()); Leasehold far = far(steps)) {
+            MapBuilder<Integer, Integer> builder = map(cluster.connect()).partitions(6);
+            RemoteHashMap<Integer, Integer> written = (replicas == 0 ? builder : builder.replicas(replicas)).open();
+            AtomicReference<RemoteHashMap<Integer, Integer>> watched = new AtomicReference<>(map(far).open());
+            BlockingQueue<Integer> heard = new LinkedBlockingQueue<>();
+            LockStep.Step reopen = () -> {
+                watched.get().close();
+                written.set(-1, -1);
+                watched.set(map(far).open());
+            };
+
+            assertThat(steps.fewest(1, reopen, () -> watched.get().listen(event -> heard.add(event.key()), () -> { })).roundTrips())
+                    .isOne();
+
+            heard.clear();
+            List<Integer> keys = IntStream.range(0, 60).boxed().toList();
+            keys.forEach(key -> written.set(key, key));
+            Await.until(LONG, "all partitions are heard", () -> heard.size() >= keys.size());
+            assertThat(heard).containsExactlyInAnyOrderElementsOf(keys);
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Follows the event logs of a map, and passes their events on one at a time. Thread-safe.
@@ -37,6 +38,7 @@ public final class EventReader {
     private static final long POLL_NANOS = 20_000_000;
     /// The thread that has delivered a page stays so long for the next, which then needs no hand-over between threads.
     private static final long LINGER_NANOS = 1_000_000;
+    private static final Threads.Starter END_READERS = Threads.waiter("leasehold-subscribe");
 
     private final String name;
     private final Share<? extends EventSource> source;
@@ -95,10 +97,28 @@ public final class EventReader {
     /// Returns when it knows the ends of all logs.
     public void start() {
         while (cursors.size() < source.get().partitions()) {
-            cursors.add(new Cursor(cursors.size(), source.get().events(cursors.size(), Position.NONE).next()));
+            addCursorsAtEnds();
         }
         source.watchClose(closer);
         List.copyOf(cursors).forEach(cursor -> park(cursor, 0));
+    }
+
+    /// Asks all partitions at once. These are plain reads, since they may have to open their partitions first.
+    private void addCursorsAtEnds() {
+        int first = cursors.size();
+        List<CompletableFuture<Position>> others = IntStream.range(first + 1, source.get().partitions())
+                .mapToObj(partition -> CompletableFuture.supplyAsync(() -> endOf(partition), END_READERS::start)).toList();
+        cursors.add(new Cursor(first, endOf(first)));
+        for (CompletableFuture<Position> end : others) {
+            // A read may have created the map again, with fewer partitions.
+            if (cursors.size() < source.get().partitions()) {
+                cursors.add(new Cursor(cursors.size(), Threads.await(end)));
+            }
+        }
+    }
+
+    private Position endOf(int partition) {
+        return source.get().events(partition, Position.NONE).next();
     }
 
     private void startJob(Runnable job) {
