@@ -12,6 +12,7 @@ import io.leasehold.testsupport.LockStep;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,11 +43,29 @@ final class DurableLifeCostsTest {
                 life.incrementAndGet();
                 open(near, life).close();
             };
-            int creation = nodes == 1 ? 2 : 4;
+            int creation = nodes == 1 ? 2 : 3;
 
             assertThat(steps.fewest(1, opening, opening).roundTrips()).as("open again").isEqualTo(1);
             assertThat(steps.fewest(1, elsewhere, opening).roundTrips()).as("first open").isEqualTo(1);
             assertThat(steps.fewest(creation, life::incrementAndGet, opening).roundTrips()).as("create").isEqualTo(creation);
+        }
+    }
+
+    @Test
+    void aFirstOpenOfAReplicatedNameLeavesNoUnreplicatedStructure(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 3).over(Link.TCP).startAll()) {
+            cluster.awaitFormed();
+            Leasehold owner = cluster.connect();
+            Leasehold other = cluster.connect();
+            // This connects the other client to all nodes.
+            other.counter("warm").timeout(LONG).open().close();
+            owner.map("kept", Codec.INT, Codec.INT).timeout(LONG).replicas(3).open().set(1, 1);
+
+            assertThat(other.map("kept", Codec.INT, Codec.INT).timeout(LONG).open().get(1)).isOne();
+
+            for (int node : other.session().nodes()) {
+                assertThat(other.session().on(node).names()).noneMatch(entry -> entry.name().matches("(catalogue/heap/)?kept.*"));
+            }
         }
     }
 }

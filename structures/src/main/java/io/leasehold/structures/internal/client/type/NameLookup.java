@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// cluster's name can come to mean another heap while the node of the old one is cut off, so there the client always asks the registrars.
 ///
 /// @param client the program's opener
-/// @param listed what a durable cluster's catalogue is to be asked meanwhile. The lookup then creates nothing.
+/// @param listed what a durable cluster's catalogue is to be asked meanwhile. The lookup then creates only a name of the cluster, which no
+///        client sees before the catalogue has responded.
 record NameLookup(Opener client, Description wanted, HandleSettings settings, Opener.Unreplicated<?> kind,
         @Nullable ListedName listed) {
 
@@ -102,7 +103,7 @@ record NameLookup(Opener client, Description wanted, HandleSettings settings, Op
 
         @Override
         public boolean creates() {
-            return lookup.client.creates() && lookup.listed == null;
+            return lookup.client.creates() && (lookup.listed == null || now.isOfCluster());
         }
 
         @Override
