@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.internal.client.lookup.ClusterOpening;
 import io.leasehold.lease.internal.client.lookup.ClusterRemoval;
+import io.leasehold.lease.internal.client.lookup.MemoryInquiry;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.names.Inquiry;
 import io.leasehold.lease.internal.names.ReservedNames;
@@ -57,18 +58,7 @@ final class ClusterNames {
     /// See [Session#lookUp].
     @Nullable RemoteHeap lookUp(Kind<RemoteHeap> kind, Inquiry inquiry) {
         String name = inquiry.name();
-        String _ = Catalogue.key(kind.name, name);
-        ClusterOpening.Found found = new ClusterOpening(nodes, inquiry, new ClusterOpening.Steps() {
-            @Override
-            public long newWord() {
-                return catalogue.word(order(name, Placement.anywhere()).getFirst());
-            }
-
-            @Override
-            public String settle() {
-                return register(kind, name);
-            }
-        }).run();
+        ClusterOpening.Found found = opening(kind, inquiry, Placement.anywhere()).run();
         if (found == null) {
             return null;
         }
@@ -76,6 +66,63 @@ final class ClusterNames {
                 .filter(seen -> seen.suffix().startsWith(found.life() + "~"))
                 .map(seen -> new NodeNames(view.core()).handleOf(name, seen, List.of()))).toList();
         return found.home().heap(found.life()).map(root -> new NodeNames(found.home().core()).handleOf(name, root, pieces)).orElse(null);
+    }
+
+    private ClusterOpening opening(Kind<?> kind, Inquiry inquiry, Placement placement) {
+        String name = inquiry.name();
+        String _ = Catalogue.key(kind.name, name);
+        return new ClusterOpening(nodes, inquiry, new ClusterOpening.Steps() {
+            @Override
+            public long newWord() {
+                return catalogue.word(order(name, placement).getFirst());
+            }
+
+            @Override
+            public String settle() {
+                return register(kind, name);
+            }
+        });
+    }
+
+    /// As [#open], by requests that each take several steps as far as nothing is unusual.
+    NamedMemory openMemory(Kind<NamedMemory> kind, String name, long bytes, @Nullable Placement placement) {
+        if (isLock(name)) {
+            return open(kind, name, placement);
+        }
+        ClusterOpening opening = opening(kind, new MemoryInquiry(nodes, name, bytes, placement),
+                Objects.requireNonNullElse(placement, Placement.anywhere()));
+        ClusterOpening.Found seen = opening.run();
+        if (seen != null) {
+            return new NodeNames(seen.home().core()).memoryOf(name, seen.home().heap(seen.life()).orElseThrow());
+        }
+        if (placement == null && opening.isAbsent()) {
+            throw noSuchName(kind, name);
+        }
+        Found<NamedMemory> found = opening.agreedWord() == 0 ? null : follow(kind, name, opening.agreedWord());
+        return found != null ? found.thing : open(kind, name, placement);
+    }
+
+    /// As [#free], in the same order, but it asks all registrars at once.
+    void freeMemory(Kind<NamedMemory> kind, String name) {
+        String _ = Catalogue.key(kind.name, name);
+        long word = isLock(name) ? 0 : ClusterRemoval.wordOfMemory(nodes, name);
+        int home = Catalogue.node(word);
+        if (word == 0 || !nodes.numbers().contains(home) || !nodes.seemsWell(home)) {
+            free(kind, name, kind.destroy);
+        } else if (!destroyIfReachable(kind, home, ReservedNames.local(name, word), kind.destroy)) {
+            free(kind, name, kind.destroy, other -> other == word);
+        } else if (!ClusterRemoval.forgetMemory(nodes, name, word)) {
+            try {
+                free(kind, name, kind.destroy, other -> other == word);
+            } catch (LeaseException e) {
+                LOG.log(System.Logger.Level.DEBUG, "the catalogue may keep an entry for '" + name + "', which leads to nothing", e);
+            }
+        }
+    }
+
+    /// Only one registrar has a lock's entry.
+    private static boolean isLock(String name) {
+        return name.startsWith(ReservedNames.LOCK_PREFIX);
     }
 
     /// See [Session#tryDestroy].

@@ -83,6 +83,13 @@ record NodeNames(SessionCore core) {
                 .seen(new HeapSighting<>(MemorySegment.ofArray(root), seen.nodeWord(), seen.handle(), pieces, core.life().clock()));
     }
 
+    /// The handle of the named memory that a lookup of `name` has seen.
+    NamedMemory memoryOf(String name, SeenHeap seen) {
+        Heap memory = seen.heap();
+        return identity(AccessPolicy.Kind.NAMED, name + seen.suffix(), memory.heap(), memory.rootOffset(), memory.rootBytes())
+                .handle(name, memory.created());
+    }
+
     /// See [Session#tryDestroy].
     boolean tryDestroy(String name, String kind) {
         return core.offers(Feature.LOOKUPS) && ask("destroy heap " + name, new DestroyKind(name, 0, kind), null) instanceof Done;

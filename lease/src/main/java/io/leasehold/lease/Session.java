@@ -620,7 +620,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             return new NodeNames(nodes.at(nodes.order(placement).getFirst())).openNamed(name, bytes, true);
         }
-        NamedMemory memory = names.open(named(name, bytes), name, placement);
+        NamedMemory memory = names.openMemory(named(name, bytes), name, bytes, placement);
         if (memory.lengthBytes() != bytes) {
             throw new NoSuchNameException("named memory '" + name + "' has " + memory.lengthBytes() + " bytes, not " + bytes);
         }
@@ -634,7 +634,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             return new NodeNames(nodes.only("open")).openNamed(name, 0, false);
         }
-        return names.open(named(name, 0), name, null);
+        return names.openMemory(named(name, 0), name, 0, null);
     }
 
     /// Named memory, as a cluster's catalogue keeps it.
@@ -659,7 +659,7 @@ public final class Session implements AutoCloseable {
         if (names == null) {
             nodes.only("free").call("free " + name, new FreeNamed(name), Done.class);
         } else {
-            names.free(named(name, 0), name, Session::freeNamed);
+            names.freeMemory(named(name, 0), name);
         }
     }
 

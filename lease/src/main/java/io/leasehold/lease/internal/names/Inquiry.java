@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.names;
 
+import io.leasehold.lease.AccessPolicy;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
@@ -7,6 +8,11 @@ import org.jspecify.annotations.Nullable;
 public interface Inquiry {
 
     String name();
+
+    /// Named memory has the blueprint of one blank heap.
+    default AccessPolicy.Kind kind() {
+        return AccessPolicy.Kind.HEAP;
+    }
 
     /// Whether the handle will call the engine of a node that has a stream for it, or has none.
     boolean calls(boolean hasStream);

@@ -18,11 +18,13 @@ import io.leasehold.lease.internal.protocol.ControlMessage.DestroyKind;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyLife;
 import io.leasehold.lease.internal.protocol.ControlMessage.Done;
 import io.leasehold.lease.internal.protocol.ControlMessage.EnterName;
+import io.leasehold.lease.internal.protocol.ControlMessage.FreeNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Heap;
 import io.leasehold.lease.internal.protocol.ControlMessage.Identified;
 import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
 import io.leasehold.lease.internal.protocol.ControlMessage.LookedUp;
 import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
+import io.leasehold.lease.internal.protocol.ControlMessage.Named;
 import io.leasehold.lease.internal.protocol.ControlMessage.NewHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenHeap;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
@@ -76,8 +78,8 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
     }
 
     private LookedUp lookUpOwn(NodeSession session, LookUp look) throws RefusedException {
-        if (look.fresh().stream().anyMatch(heap -> !heap.suffix().isEmpty())) {
-            throw MemoryDesk.bad("a name of the node's own has no suffix");
+        if (look.kind() != AccessPolicy.Kind.HEAP || look.fresh().stream().anyMatch(heap -> !heap.suffix().isEmpty())) {
+            throw MemoryDesk.bad("a lookup of the node's own name is for a heap without a suffix");
         }
         boolean hasCreated = desk.findHeap(look.name()) == null && !look.fresh().isEmpty()
                 && (!look.mustBeAlone() || claimAlone(session, look.name())) && tryCreate(session, look);
@@ -97,15 +99,46 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
                 .anyMatch(local -> !ReservedNames.isOfCluster(local) || !ReservedNames.withoutSuffixes(local).equals(name))) {
             throw MemoryDesk.bad("a heap of the cluster cannot have this name");
         }
-        Allocation entry = entryOf(session, name);
+        Target target = new Target(look.kind(), name);
+        Allocation entry = entryOf(session, target);
         long word = entry == null ? 0 : desk.memory().firstWord(entry);
         boolean isAgreed = entry != null && word != 0 && desk.memory().word(entry, ReservedNames.ENTRY_AGREED_AT) == word;
-        boolean hasOwnName = desk.ownNames().has(heapNamed(name));
-        boolean hasCreated = word == 0 && !hasOwnName && !look.fresh().isEmpty() && tryCreate(session, look);
+        boolean hasOwnName = desk.ownNames().has(target);
+        boolean creates = word == 0 && !hasOwnName && !look.fresh().isEmpty();
+        if (look.kind() == AccessPolicy.Kind.NAMED) {
+            List<SeenHeap> memory = creates ? tryCreateMemory(session, look) : seeMemory(session, name, word);
+            return new LookedUp(desk.roster().standing(), desk.roster().hasPeers(), hasOwnName, word, isAgreed,
+                    creates && !memory.isEmpty(), memory);
+        }
+        boolean hasCreated = creates && tryCreate(session, look);
         Stream<NodeHeap> heaps = hasCreated ? look.fresh().stream().map(heap -> Objects.requireNonNull(desk.findHeap(name + heap.suffix())))
                 : word == 0 ? desk.clusterHeaps(name).stream() : heapsOf(name, word);
         return new LookedUp(desk.roster().standing(), desk.roster().hasPeers(), hasOwnName, word, isAgreed, hasCreated,
                 see(session, look, heaps, hasCreated));
+    }
+
+    private List<SeenHeap> tryCreateMemory(NodeSession session, LookUp look) {
+        NewHeap fresh = look.fresh().getFirst();
+        OpenNamed open = new OpenNamed(look.name() + fresh.suffix(), fresh.rootBytes(), true);
+        try {
+            return desk.findNamed(open.name()) != null || !LookupCodec.isName(open.name()) || desk.waits().lacks(open) ? List.of()
+                    : List.of(identify(session, open, fresh.suffix()));
+        } catch (RefusedException _) {
+            return List.of();
+        }
+    }
+
+    private List<SeenHeap> seeMemory(NodeSession session, String name, long word) throws RefusedException {
+        String local = ReservedNames.local(name, word);
+        return word == 0 || desk.findNamed(local) == null ? List.of()
+                : List.of(identify(session, new OpenNamed(local, 0, false), local.substring(name.length())));
+    }
+
+    /// It tells none of the memory's words, since those need a lease.
+    private SeenHeap identify(NodeSession session, OpenNamed open, String suffix) throws RefusedException {
+        Identified found = desk.identify(session, open);
+        Named named = found.named();
+        return new SeenHeap(suffix, new Heap(found.allocation(), named.offset(), named.lengthBytes(), named.created()), 0, 0, List.of());
     }
 
     private Stream<NodeHeap> heapsOf(String name, long word) {
@@ -113,12 +146,12 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
         return desk.clusterHeaps(name).stream().filter(heap -> heap.name().equals(local) || heap.name().startsWith(local + "~"));
     }
 
-    private @Nullable Allocation entryOf(NodeSession session, String name) throws RefusedException {
-        Allocation entry = desk.findNamed(ReservedNames.entryOf(heapNamed(name)));
+    private @Nullable Allocation entryOf(NodeSession session, Target target) throws RefusedException {
+        Allocation entry = desk.findNamed(ReservedNames.entryOf(target));
         if (entry != null) {
             permissions.checkMayOpen(session, AccessPolicy.Kind.NAMED, entry.target().name());
             if (entry.lengthBytes() != ReservedNames.ENTRY_BYTES) {
-                throw unusual("the entry of '" + name + "' has another length");
+                throw unusual("the entry of '" + target.name() + "' has another length");
             }
         }
         return entry;
@@ -201,7 +234,8 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
 
     /// No client has a key to an entry without leases, so the node may write its words.
     private Reply enter(NodeSession session, EnterName enter) throws RefusedException {
-        OpenNamed open = new OpenNamed(ReservedNames.entryOf(heapNamed(enter.name())), ReservedNames.ENTRY_BYTES, enter.expected() == 0);
+        OpenNamed open = new OpenNamed(ReservedNames.entryOf(new Target(enter.kind(), enter.name())), ReservedNames.ENTRY_BYTES,
+                enter.expected() == 0);
         if (enter.word() == 0 || !LookupCodec.isName(open.name()) || desk.waits().lacks(open)) {
             throw unusual("the name cannot be entered at once");
         }
@@ -234,12 +268,16 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
     }
 
     private Reply destroyLife(NodeSession session, DestroyLife request) throws RefusedException {
-        List<NodeHeap> heaps = heapsOf(request.name(), request.word()).toList();
+        String local = ReservedNames.local(request.name(), request.word());
+        if (request.kind() == AccessPolicy.Kind.NAMED && desk.findNamed(local) != null) {
+            Reply _ = desk.freeNamed(session, new FreeNamed(local));
+        }
+        List<NodeHeap> heaps = request.kind() == AccessPolicy.Kind.HEAP ? heapsOf(request.name(), request.word()).toList() : List.of();
         for (NodeHeap heap : heaps) {
             permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, heap.name());
             permissions.checkMayDestroy(session, heap.target());
         }
-        Allocation entry = entryOf(session, request.name());
+        Allocation entry = entryOf(session, new Target(request.kind(), request.name()));
         if (entry != null && desk.memory().firstWord(entry) == request.word()) {
             permissions.checkMayLease(session, entry.target(), ATOMIC, LeaseMode.UNCHECKED);
             if (entry.isLeased()) {

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.protocol;
 
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;
@@ -461,13 +462,14 @@ public sealed interface ControlMessage {
     /// Asks for all that the node has under a name. If the name is free here, the node first creates all of `fresh`, or none of them.
     /// It is carried out again when it is repeated.
     ///
+    /// @param kind named memory has only names of the cluster here, and is listed and created as one blank heap would be
     /// @param isOfCluster whether the name is the cluster's or the node's own
     /// @param mustBeAlone whether a name of the node's own counts as free only while the node knows that it has no cluster
     /// @param calls whether the engine of each heap is to admit the session, and promise it a handle
     /// @param trailerBytes as of [io.leasehold.lease.internal.names.Inquiry#trailerBytes]
     /// @param creation the request to the engine of each heap that is built
-    record LookUp(String name, boolean isOfCluster, boolean mustBeAlone, boolean calls, int trailerBytes, ByteBuffer creation,
-            List<NewHeap> fresh) implements NameRequest {
+    record LookUp(AccessPolicy.Kind kind, String name, boolean isOfCluster, boolean mustBeAlone, boolean calls, int trailerBytes,
+            ByteBuffer creation, List<NewHeap> fresh) implements NameRequest {
     }
 
     /// A heap of a [LookUp], whose name ends with `suffix`.
@@ -489,10 +491,10 @@ public sealed interface ControlMessage {
     record SeenHeap(String suffix, Heap heap, long handle, long nodeWord, List<RootWord> words) {
     }
 
-    /// Gives the entry of a cluster's heap the word `word`, unless it has another than that or `expected`, or is leased.
+    /// Gives the entry of a cluster's name the word `word`, unless it has another than that or `expected`, or is leased.
     ///
     /// @param isAgreed whether the word counts once this registrar has it
-    record EnterName(String name, long expected, long word, boolean isAgreed) implements NameRequest {
+    record EnterName(AccessPolicy.Kind kind, String name, long expected, long word, boolean isAgreed) implements NameRequest {
     }
 
     /// Destroys a heap if it holds a `kind`, and is refused otherwise.
@@ -502,9 +504,9 @@ public sealed interface ControlMessage {
     record DestroyKind(String name, long word, String kind) implements NameRequest {
     }
 
-    /// Destroys all heaps of one life of a cluster's name, and frees the name's entry if that has `word`. It is refused if that entry is
-    /// leased.
-    record DestroyLife(String name, long word) implements NameRequest {
+    /// Destroys the heaps or the memory of one life of a cluster's name, and frees the name's entry if that has `word`. It is refused if
+    /// that entry is leased.
+    record DestroyLife(AccessPolicy.Kind kind, String name, long word) implements NameRequest {
     }
 
     /// Takes a lock that no client holds or awaits: the node raises its token, and grants an exclusive lease on its first cell. It

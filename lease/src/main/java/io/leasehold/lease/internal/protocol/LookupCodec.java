@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.protocol;
 
 import com.google.common.base.Utf8;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.names.RootWord;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyKind;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyLife;
@@ -71,14 +72,18 @@ public final class LookupCodec {
         }
         switch (request) {
             case LookUp look -> write(look, out);
-            case EnterName enter -> out.text(enter.name(), NAME_BYTES_MAX).u64(enter.expected()).u64(enter.word()).bool(enter.isAgreed());
+            case EnterName enter -> write(enter.kind(), enter.name(), out).u64(enter.expected()).u64(enter.word()).bool(enter.isAgreed());
             case DestroyKind kind -> out.text(kind.name(), NAME_BYTES_MAX).u64(kind.word()).text(kind.kind(), NAME_BYTES_MAX);
-            case DestroyLife(String name, long word) -> out.text(name, NAME_BYTES_MAX).u64(word);
+            case DestroyLife life -> write(life.kind(), life.name(), out).u64(life.word());
         }
     }
 
+    private static MessageWriter write(AccessPolicy.Kind kind, String name, MessageWriter out) {
+        return out.bool(kind == AccessPolicy.Kind.HEAP).text(name, NAME_BYTES_MAX);
+    }
+
     private static void write(LookUp look, MessageWriter out) {
-        out.text(look.name(), NAME_BYTES_MAX).bool(look.isOfCluster()).bool(look.mustBeAlone()).bool(look.calls())
+        write(look.kind(), look.name(), out).bool(look.isOfCluster()).bool(look.mustBeAlone()).bool(look.calls())
                 .u32(look.trailerBytes()).bytes(look.creation()).count(look.fresh().size(), HEAPS_MAX, "heaps");
         for (NewHeap heap : look.fresh()) {
             write(heap.words(), out.text(heap.suffix(), NAME_BYTES_MAX).u64(heap.rootBytes()).bool(heap.isBuilt()));
@@ -104,15 +109,20 @@ public final class LookupCodec {
 
     static ControlMessage read(int opcode, MessageReader in) throws MalformedMessageException {
         return switch (opcode) {
-            case Opcode.LOOK_UP -> new LookUp(in.text(NAME_BYTES_MAX), in.bool(), in.bool(), in.bool(), in.u32(), copyOf(in.bytes()),
+            case Opcode.LOOK_UP -> new LookUp(readKind(in), in.text(NAME_BYTES_MAX), in.bool(), in.bool(), in.bool(), in.u32(),
+                    copyOf(in.bytes()),
                     in.list(HEAPS_MAX, "heaps", heap -> new NewHeap(heap.text(NAME_BYTES_MAX), heap.u64(), heap.bool(), readWords(heap))));
-            case Opcode.ENTER_NAME -> new EnterName(in.text(NAME_BYTES_MAX), in.u64(), in.u64(), in.bool());
+            case Opcode.ENTER_NAME -> new EnterName(readKind(in), in.text(NAME_BYTES_MAX), in.u64(), in.u64(), in.bool());
             case Opcode.DESTROY_KIND -> new DestroyKind(in.text(NAME_BYTES_MAX), in.u64(), in.text(NAME_BYTES_MAX));
-            case Opcode.DESTROY_LIFE -> new DestroyLife(in.text(NAME_BYTES_MAX), in.u64());
+            case Opcode.DESTROY_LIFE -> new DestroyLife(readKind(in), in.text(NAME_BYTES_MAX), in.u64());
             case Opcode.LOOKED_UP -> new LookedUp(RosterCodec.readStanding(in), in.bool(), in.bool(), in.u64(), in.bool(), in.bool(),
                     readSeen(in));
             default -> ControlCodec.unknown(opcode);
         };
+    }
+
+    private static AccessPolicy.Kind readKind(MessageReader in) throws MalformedMessageException {
+        return in.bool() ? AccessPolicy.Kind.HEAP : AccessPolicy.Kind.NAMED;
     }
 
     /// The buffer of a message is reused before the control thread gets to the request.

@@ -401,14 +401,15 @@ final class RecordedControlProtocolTest {
     void lookupsKeepTheirBytes() throws MalformedMessageException {
         List<RootWord> words = List.of(new RootWord(3, 4));
         String word = "0100" + "03000000" + "0400000000000000";
-        assertRecorded(new ControlMessage.LookUp("a", true, false, true, 8, ByteBuffer.wrap(new byte[] {7}),
-                List.of(new ControlMessage.NewHeap("@", 2, true, words))), "044c3c00390000000807060504030201" + "010061" + "010001"
+        assertRecorded(new ControlMessage.LookUp(Kind.HEAP, "a", true, false, true, 8, ByteBuffer.wrap(new byte[] {7}),
+                List.of(new ControlMessage.NewHeap("@", 2, true, words))), "044c3c003a0000000807060504030201" + "01010061" + "010001"
                 + "08000000" + "010007" + "0100" + "010040" + "0200000000000000" + "01" + word);
-        assertRecorded(new ControlMessage.EnterName("a", 1, 2, true),
-                "044c3d00240000000807060504030201" + "010061" + "0100000000000000" + "0200000000000000" + "01");
+        assertRecorded(new ControlMessage.EnterName(Kind.HEAP, "a", 1, 2, true),
+                "044c3d00250000000807060504030201" + "01010061" + "0100000000000000" + "0200000000000000" + "01");
         assertRecorded(new ControlMessage.DestroyKind("a", 1, "k"),
                 "044c3e001e0000000807060504030201" + "010061" + "0100000000000000" + "01006b");
-        assertRecorded(new ControlMessage.DestroyLife("a", 1), "044c3f001b0000000807060504030201" + "010061" + "0100000000000000");
+        assertRecorded(new ControlMessage.DestroyLife(Kind.NAMED, "a", 1),
+                "044c3f001c0000000807060504030201" + "00010061" + "0100000000000000");
         assertRecorded(new ControlMessage.LookedUp(new ControlMessage.Standing(0, "", 0, false, 0, "", 0, new Listing(0, 0, false, "")),
                 true, false, 5, true, false,
                 List.of(new ControlMessage.SeenHeap("@", new ControlMessage.Heap(1, 2, 3, false), 6, 7, words))),

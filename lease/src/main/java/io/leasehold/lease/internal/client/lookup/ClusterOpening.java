@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.lookup;
 
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.names.Blueprint;
@@ -30,9 +31,12 @@ public final class ClusterOpening {
     private final SessionNodes nodes;
     private final Inquiry inquiry;
     private final Steps steps;
+    private final AccessPolicy.Kind kind;
     private final String name;
     private final String operation;
     private boolean calls;
+    private long agreedWord;
+    private boolean isAbsent;
 
     /// The catalogue's own steps.
     public interface Steps {
@@ -63,8 +67,9 @@ public final class ClusterOpening {
         this.nodes = nodes;
         this.inquiry = inquiry;
         this.steps = steps;
+        kind = inquiry.kind();
         name = inquiry.name();
-        operation = "open heap " + name;
+        operation = (kind == AccessPolicy.Kind.HEAP ? "open heap " : "open ") + name;
     }
 
     private static String lifeOf(long word) {
@@ -91,11 +96,22 @@ public final class ClusterOpening {
         if (!registrars.vouchFor(views) || !isOfCluster(views)) {
             return null;
         }
-        long word = registrars.agreedWord(views);
-        if (word != 0) {
-            return follow(registrars, word, asked, views);
+        agreedWord = registrars.agreedWord(views);
+        if (agreedWord != 0) {
+            return follow(registrars, agreedWord, asked, views);
         }
+        isAbsent = registrars.areSettled() && views.keySet().containsAll(registrars.all()) && isFree(registrars, views);
         return mayCreate && draft == null && isFree(registrars, views) ? create(registrars, asked) : null;
+    }
+
+    /// The word that [#run] has seen to count, or 0.
+    public long agreedWord() {
+        return agreedWord;
+    }
+
+    /// Whether all registrars have told [#run] that the name is free.
+    public boolean isAbsent() {
+        return isAbsent;
     }
 
     private Map<Integer, NameView> lookUp(Registrars registrars, Collection<Integer> asked, @Nullable Draft draft) {
@@ -117,7 +133,8 @@ public final class ClusterOpening {
 
     private @Nullable Found follow(Registrars registrars, long word, Set<Integer> asked, Map<Integer, NameView> views) {
         int node = ReservedNames.nodeOf(word);
-        if (!asked.contains(node) && nodes.numbers().contains(node) && nodes.seemsWell(node)) {
+        // A node finds named memory only by its own entry, which none but a registrar has.
+        if (kind == AccessPolicy.Kind.HEAP && !asked.contains(node) && nodes.numbers().contains(node) && nodes.seemsWell(node)) {
             views.putAll(lookUp(registrars, List.of(node), null));
         }
         NameView home = views.get(node);
@@ -159,7 +176,7 @@ public final class ClusterOpening {
             Map<Integer, Round.Sent> _ = round.sendAll(draft.nodes().stream().filter(nodes::seemsWell).filter(node -> {
                 NameView view = views.get(node);
                 return view == null || view.found().hasCreated() || view.found().word() == 0;
-            }).toList(), _ -> new DestroyLife(name, draft.word));
+            }).toList(), _ -> new DestroyLife(kind, name, draft.word));
         }
     }
 
@@ -168,14 +185,14 @@ public final class ClusterOpening {
         List<Integer> others = registrars.all().subList(1, registrars.all().size());
         Found made = new Found(lifeOf(draft.word), Objects.requireNonNull(views.get(ReservedNames.nodeOf(draft.word))), views.values());
         try (Round round = new Round(nodes, operation)) {
-            Optional<Round.Sent> proposal = round.send(first, new EnterName(name, 0, draft.word, others.isEmpty()));
+            Optional<Round.Sent> proposal = round.send(first, new EnterName(kind, name, 0, draft.word, others.isEmpty()));
             if (proposal.flatMap(sent -> sent.await(Done.class)).isPresent()) {
                 if (others.isEmpty()) {
                     return made;
                 }
-                if (round.sendAll(others, _ -> new EnterName(name, 0, draft.word, true)).values().stream()
+                if (round.sendAll(others, _ -> new EnterName(kind, name, 0, draft.word, true)).values().stream()
                         .filter(sent -> sent.await(Done.class).isPresent()).count() == others.size()) {
-                    Optional<Round.Sent> _ = round.send(first, new EnterName(name, draft.word, draft.word, true));
+                    Optional<Round.Sent> _ = round.send(first, new EnterName(kind, name, draft.word, draft.word, true));
                     return made;
                 }
             } else if (proposal.filter(Round.Sent::isInDoubt).isEmpty()) {

@@ -1,5 +1,6 @@
 package io.leasehold.lease.internal.client.lookup;
 
+import io.leasehold.lease.AccessPolicy.Kind;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.client.session.SessionNodes;
@@ -33,28 +34,53 @@ public record ClusterRemoval(long word, boolean isDestroyed, boolean isComplete)
     /// @throws OutcomeUnknownException if that life may have been destroyed, and a registrar has another
     public static ClusterRemoval run(SessionNodes nodes, String name, String kind, long likely) {
         Registrars registrars = Registrars.of(nodes);
-        if (!registrars.areSettled() || !registrars.atHand().equals(registrars.all())) {
+        if (!registrars.areAllReady()) {
             return NONE;
         }
         try (Round round = new Round(nodes, "destroy heap " + name)) {
-            Map<Integer, Round.Sent> lookups = round.sendAll(registrars.all(),
-                    _ -> new LookUp(name, true, false, false, 0, ByteBuffer.allocate(0), List.of()));
+            Map<Integer, Round.Sent> lookups = round.sendAll(registrars.all(), _ -> lookUp(Kind.HEAP, name));
             Optional<Round.Sent> early = destroyRoot(nodes, round, new DestroyKind(name, likely, kind));
             Map<Integer, NameView> views = registrars.await(lookups);
             boolean isKnown = registrars.vouchFor(views);
             if (early.isPresent() && mayHaveDestroyed(early.get())) {
                 if (registrars.entries(views).stream().anyMatch(entry -> entry.word() != 0 && entry.word() != likely)) {
-                    ClusterRemoval _ = after(early.get(), nodes, round, new DestroyLife(name, likely));
+                    ClusterRemoval _ = after(early.get(), nodes, round, new DestroyLife(Kind.HEAP, name, likely));
                     // The other life may be older than this call, or a rival may have created it since, and then it has to stay.
                     throw OutcomeUnknownException.of("the structure that this client has opened as '" + name + "' may have been"
                             + " destroyed, but a node has another under that name, which stays: look the name up", null);
                 }
-                return isKnown ? after(early.get(), nodes, round, new DestroyLife(name, likely)) : new ClusterRemoval(likely, false, false);
+                return isKnown ? after(early.get(), nodes, round, new DestroyLife(Kind.HEAP, name, likely))
+                        : new ClusterRemoval(likely, false, false);
             }
             long word = isKnown ? registrars.agreedWord(views) : 0;
             return destroyRoot(nodes, round, new DestroyKind(name, word, kind))
-                    .map(sent -> after(sent, nodes, round, new DestroyLife(name, word))).orElse(NONE);
+                    .map(sent -> after(sent, nodes, round, new DestroyLife(Kind.HEAP, name, word))).orElse(NONE);
         }
+    }
+
+    /// The word of the named memory `name`; 0 if there is none, or anything is unusual.
+    public static long wordOfMemory(SessionNodes nodes, String name) {
+        Registrars registrars = Registrars.of(nodes);
+        if (!registrars.areAllReady()) {
+            return 0;
+        }
+        try (Round round = new Round(nodes, "free " + name)) {
+            Map<Integer, NameView> views = registrars.await(round.sendAll(registrars.all(), _ -> lookUp(Kind.NAMED, name)));
+            return views.keySet().containsAll(registrars.all()) && registrars.vouchFor(views) ? registrars.agreedWord(views) : 0;
+        }
+    }
+
+    /// Has the registrars drop the word of named memory that is gone, and returns whether all have.
+    public static boolean forgetMemory(SessionNodes nodes, String name, long word) {
+        List<Integer> all = Registrars.of(nodes).all();
+        try (Round round = new Round(nodes, "free " + name)) {
+            return round.sendAll(all, _ -> new DestroyLife(Kind.NAMED, name, word)).values().stream()
+                    .filter(sent -> sent.await(Done.class).isPresent()).count() == all.size();
+        }
+    }
+
+    private static LookUp lookUp(Kind kind, String name) {
+        return new LookUp(kind, name, true, false, false, 0, ByteBuffer.allocate(0), List.of());
     }
 
     private static boolean mayHaveDestroyed(Round.Sent root) {

@@ -49,8 +49,8 @@ public record NameView(SessionCore core, LookedUp found) {
                         part.isBuilt(), part.words()));
             }
         }
-        LookUp request = new LookUp(inquiry.name(), !life.isEmpty(), inquiry.namedNode().isPresent(), calls, inquiry.trailerBytes(),
-                blueprint == null ? ByteBuffer.allocate(0) : blueprint.creation(), fresh);
+        LookUp request = new LookUp(inquiry.kind(), inquiry.name(), !life.isEmpty(), inquiry.namedNode().isPresent(), calls,
+                inquiry.trailerBytes(), blueprint == null ? ByteBuffer.allocate(0) : blueprint.creation(), fresh);
         return blueprint == null || LookupCodec.fits(request) ? request : request(inquiry, node, life, calls, null);
     }
 }

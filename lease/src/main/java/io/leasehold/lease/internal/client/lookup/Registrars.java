@@ -36,6 +36,10 @@ record Registrars(SessionNodes nodes, List<Integer> all) {
                 && nodes.roster().leaving().isEmpty();
     }
 
+    boolean areAllReady() {
+        return areSettled() && atHand().equals(all);
+    }
+
     /// Waits for lookups, and compares rosters with their nodes. It leaves out a node that the session must not believe.
     Map<Integer, NameView> await(Map<Integer, Round.Sent> lookups) {
         Map<Integer, NameView> views = new TreeMap<>();

@@ -87,7 +87,9 @@ final class Ownership implements AutoCloseable {
             if (found.getLong(0) != MAGIC && !found.equals(ByteBuffer.allocate(HEADER_BYTES))) {
                 throw new IllegalArgumentException("named memory '" + header.name() + "' is no arena, or has a newer format");
             }
-            writeWord(lease, 0, MAGIC);
+            if (found.getLong(0) != MAGIC) {
+                writeWord(lease, 0, MAGIC);
+            }
             writeWord(lease, TOKEN, token);
             return ArenaSessions.term(nodes.at(node()));
         }

@@ -1,0 +1,132 @@
+package io.leasehold.structures;
+
+import static io.leasehold.rig.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.NamedMemory;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.Placement;
+import io.leasehold.lease.Session;
+import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.LockStep;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The round trips in the lives of named memory, and of the arenas and locks that lie in it.
+@Tag("system")
+@Timeout(180)
+final class MemoryCostsTest {
+    private final AtomicInteger lives = new AtomicInteger();
+
+    private String name() {
+        return "m" + lives;
+    }
+
+    private static LockStep before(TestCluster cluster) throws Exception {
+        return new LockStep(cluster.nodes().stream().mapToInt(TestNode::port).toArray());
+    }
+
+    /// Each run has a name of its own.
+    private int count(LockStep steps, int hope, LockStep.Step preparation, LockStep.Step operation) throws Exception {
+        return steps.fewest(hope, () -> {
+            lives.incrementAndGet();
+            preparation.run();
+        }, operation).roundTrips();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, 1, 1", "3, 3, 4, 3"})
+    void namedMemoryOpensInOne(int nodes, int create, int place, int free) throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(nodes).over(Link.TCP).startAll(); LockStep steps = before(cluster)) {
+            Session near = cluster.connect().session();
+            Session far = cluster.client(steps.list()).session();
+            LockStep.Step elsewhere = () -> near.openOrCreate(name(), 64);
+
+            assertThat(List.of(count(steps, create, () -> { }, () -> assertThat(far.openOrCreate(name(), 64).created()).isTrue()),
+                    count(steps, place, () -> { }, () -> far.openOrCreate(name(), 64, Placement.on(nodes - 1))),
+                    count(steps, 1, elsewhere, () -> assertThat(far.openOrCreate(name(), 64).created()).isFalse()),
+                    count(steps, 1, elsewhere, () -> far.open(name())),
+                    count(steps, 1, () -> { }, () -> assertThatThrownBy(() -> far.open(name())).isInstanceOf(NoSuchNameException.class)),
+                    count(steps, free, elsewhere, () -> far.freeNamed(name())))).containsExactly(create, place, 1, 1, 1, free);
+            for (int node : far.nodes()) {
+                assertThat(far.on(node).names()).noneMatch(entry -> entry.name().matches(".*" + name() + "(@.*)?"));
+            }
+        }
+    }
+
+    @Test
+    void rivalsCreateOneMemory_andTheLosersLeaveNothing() {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll();
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Session> rivals = Stream.generate(() -> cluster.connect().session()).limit(3).toList();
+            Session first = rivals.getFirst();
+            for (; lives.get() < 50; lives.incrementAndGet()) {
+                List<NamedMemory> opened = rivals.stream()
+                        .map(rival -> CompletableFuture.supplyAsync(() -> rival.openOrCreate(name(), 64), threads)).toList().stream()
+                        .map(CompletableFuture::join).toList();
+
+                assertThat(opened).extracting(NamedMemory::address).containsOnly(opened.getFirst().address());
+                assertThat(opened).filteredOn(NamedMemory::created).hasSize(1);
+                first.freeNamed(name());
+            }
+            Await.until(LONG, "no memory and no entry is left",
+                    () -> first.nodes().stream().allMatch(node -> first.on(node).names().isEmpty()));
+        }
+    }
+
+    @Test
+    void namedMemoryBeyondTheRegistrarsOpensInTwo() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(4).over(Link.TCP).startAll(); LockStep steps = before(cluster)) {
+            NamedMemory made = cluster.connect().session().openOrCreate("beyond", 64, Placement.on(3));
+            Session far = cluster.client(steps.list()).session();
+            LockStep.Step open = () -> assertThat(far.open("beyond").address()).isEqualTo(made.address());
+
+            assertThat(count(steps, 2, open, open)).isEqualTo(2);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 13, 17, 20", "3, 0, 15, 19, 32", "3, 3, 9, 8, 2"})
+    void anArenaIsWonBeforeItOpens_andALocksHandleAsksNothing(int nodes, int replicas, int create, int open, int destroy,
+            @TempDir Path root) throws Exception {
+        try (TestCluster cluster = (replicas == 0 ? TestCluster.inMemory(nodes) : TestCluster.durable(root, nodes)).over(Link.TCP)
+                .startAll(); LockStep steps = before(cluster)) {
+            Leasehold near = cluster.connect();
+            Leasehold far = cluster.client(steps.list());
+            Function<Leasehold, RemoteArena> arena = client -> {
+                ArenaBuilder builder = client.arena(name()).timeout(LONG);
+                return (replicas == 0 ? builder : builder.replicas(replicas)).open();
+            };
+            arena.apply(far).close();
+            AtomicReference<RemoteArena> opened = new AtomicReference<>();
+            LockStep.Step opening = () -> opened.set(arena.apply(far));
+            LockStep.Step elsewhere = () -> {
+                opened.get().close();
+                arena.apply(near).close();
+            };
+
+            assertThat(count(steps, create, () -> { }, opening)).as("create").isLessThanOrEqualTo(create);
+            assertThat(count(steps, open, elsewhere, opening)).as("open").isLessThanOrEqualTo(open);
+            assertThat(count(steps, destroy, elsewhere, () -> assertThat(far.destroy(name())).isTrue())).as("destroy")
+                    .isLessThanOrEqualTo(destroy);
+            assertThat(count(steps, 0, () -> { }, () -> far.lock(name()))).as("a lock's handle").isZero();
+        }
+    }
+}
