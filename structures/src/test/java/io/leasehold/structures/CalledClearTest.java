@@ -131,6 +131,21 @@ final class CalledClearTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aReaderMayClearAnEmptyMap(int nodes) {
+        try (TestCluster cluster = Clusters.start(nodes, Link.TCP)) {
+            var map = map(cluster.session(Clusters.WRITER)).open();
+            var reader = map(cluster.session(Clusters.READER)).open();
+            reader.clear();
+
+            map.put(1, 1);
+            assertThatThrownBy(reader::clear).isInstanceOf(AccessDeniedException.class);
+            assertThat(map.remove(1)).isOne();
+            reader.clear();
+        }
+    }
+
     @Test
     void noEarlierEntryStaysBesideAOneSidedWriterThatSplits() {
         try (TestCluster cluster = Clusters.start(1, Link.SHARED_MEMORY)) {

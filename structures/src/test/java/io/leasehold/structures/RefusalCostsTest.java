@@ -46,14 +46,18 @@ final class RefusalCostsTest {
         return map;
     }
 
-    /// It takes the cheapest of several attempts, since a probe or a heartbeat may count too.
     private static void assertFailsInOneRoundTrip(Session session, Runnable operation, Class<? extends LeaseException> type) {
+        assertFailsIn(1, session, operation, type);
+    }
+
+    /// It takes the cheapest of several attempts, since a probe or a heartbeat may count too.
+    private static void assertFailsIn(int roundTrips, Session session, Runnable operation, Class<? extends LeaseException> type) {
         assertThat(IntStream.range(0, 5).mapToLong(_ -> {
             long before = session.roundTrips();
             assertThatThrownBy(operation::run).isInstanceOfSatisfying(type,
                     e -> assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE));
             return session.roundTrips() - before;
-        }).min().orElseThrow()).isOne();
+        }).min().orElseThrow()).isEqualTo(roundTrips);
     }
 
     @ParameterizedTest
@@ -65,7 +69,8 @@ final class RefusalCostsTest {
 
             assertFailsInOneRoundTrip(session, () -> map.get(1), AccessDeniedException.class);
             assertFailsInOneRoundTrip(session, () -> map.set(1, 2), AccessDeniedException.class);
-            assertFailsInOneRoundTrip(session, map::clear, AccessDeniedException.class);
+            // It also asks whether the map is empty, as a reader may clear such a one.
+            assertFailsIn(2, session, map::clear, AccessDeniedException.class);
             assertThatThrownBy(map::size).hasMessageContainingAll("policy does not allow", "'map'");
 
             isAllowed = true;

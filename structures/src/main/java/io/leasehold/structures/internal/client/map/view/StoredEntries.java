@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.map.view;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.map.change.Change;
@@ -217,11 +218,20 @@ public final class StoredEntries<K, V> implements Iterable<MapEntry<K, V>> {
     public void clear() {
         MapStore<K, V> map = store.get();
         clear(map, removals -> {
-            if (!map.clearAtNodes(removals)) {
+            if (!tryClearAtNodes(map, removals)) {
                 map.endLoads();
                 deleteAll(map.scan(), removals);
             }
         });
+    }
+
+    /// A handle that may only read can clear an empty map, as in 0.5.0. The walk is denied in turn if it finds anything to remove.
+    private static boolean tryClearAtNodes(MapStore<?, ?> map, BulkChange removals) {
+        try {
+            return map.clearAtNodes(removals);
+        } catch (AccessDeniedException _) {
+            return false;
+        }
     }
 
     /// As [#clear()], for one partition of a cache.
