@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /// Serves one [Request.Clear] at the leader, which scans its own copy and logs ordinary removals. Replicas of all releases apply those
 /// alike, and emit their events. One step runs at a time.
@@ -49,22 +50,34 @@ final class Clearance {
         scan = new ReplicaTable.Scan(cleared);
     }
 
-    /// @param slow runs what would hold up the connection's thread or the proposer's
+    /// @param slow runs what would hold up the connection's thread or the proposer's, and may reject it
     static CompletableFuture<Response> serve(Request.Clear request, Spec spec, Proposer proposer, Pacing pacing, Executor slow) {
         if (spec.kind() != Spec.Kind.MAP || !(request.first().operation() instanceof Operation.Count) || request.position() < 0
                 || request.position() > ScanPage.END) {
             return CompletableFuture.completedFuture(Response.DECLINED);
         }
         // After this entry the copy has all writes that were acknowledged, and no earlier attempt of the client removes anything.
-        return proposer.propose(request.first(), spec, 0).thenComposeAsync(counted -> switch (counted.answer()) {
+        return proposer.propose(request.first(), spec, 0).thenCompose(counted -> switch (counted.answer()) {
             case NodeAnswer.Value(long count) when count == 0 -> goOnAt(ScanPage.END, counted);
-            case NodeAnswer.Value _ -> new Clearance(proposer, request, pacing, slow).step(counted);
+            case NodeAnswer.Value _ -> new Clearance(proposer, request, pacing, slow).stepSoon(counted);
             default -> CompletableFuture.completedFuture(counted);
-        }, slow);
+        });
     }
 
     private static CompletableFuture<Response> goOnAt(int position, Response last) {
         return CompletableFuture.completedFuture(new Response(last.timeMicros(), new NodeAnswer.Value(position)));
+    }
+
+    /// Without a thread the request ends. It has the client ask again only if it has removed something, so that the client cannot spin.
+    private CompletableFuture<Response> stepSoon(Response last) {
+        try {
+            CompletableFuture<Response> begun = new CompletableFuture<>();
+            CompletableFuture<Response> response = begun.thenCompose(this::step);
+            slow.execute(() -> begun.complete(last));
+            return response;
+        } catch (RejectedExecutionException _) {
+            return commands == 1 ? CompletableFuture.completedFuture(Response.DECLINED) : goOnAt(cleared, last);
+        }
     }
 
     private CompletableFuture<Response> step(Response last) {
@@ -86,11 +99,11 @@ final class Clearance {
         Command command = new Command(first.lane(), first.sequence() + commands++, first.seenMicros(), first.slot(),
                 new Operation.Edits(removals));
         int bytes = removals.stream().mapToInt(edit -> edit.key().length + Integer.SIZE).sum();
-        return proposer.propose(command, null, bytes).thenComposeAsync(response -> switch (response.answer()) {
-            case NodeAnswer.Edited _ -> step(response);
+        return proposer.propose(command, null, bytes).thenCompose(response -> switch (response.answer()) {
+            case NodeAnswer.Edited _ -> stepSoon(response);
             case NodeAnswer.Missing _ -> CompletableFuture.completedFuture(response);
             default -> CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Unsure()));
-        }, slow);
+        });
     }
 
     /// Finds about one command's removals. Returns false if the copy is gone.

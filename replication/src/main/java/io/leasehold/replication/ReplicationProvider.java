@@ -61,6 +61,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     /// Ratis may block, as to store a vote, and the thread of a session's connection must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
+    private final ExecutorService shortcuts = ShortcutThreads.newPool();
     private final MemberWaits memberWaits = new MemberWaits();
 
     /// How a request has come.
@@ -408,8 +409,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Propose(Command command) -> command.operation() instanceof Operation.GiveBack
                     ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, call.bytes());
             case Request.Fetch fetch -> spec.kind() == Spec.Kind.QUEUE || fetch.keys().size() > Operation.BATCH_MAX
-                    ? now(Response.DECLINED.answer()) : proposer.fetch(fetch, spec, raftThreads);
-            case Request.Clear clear -> Clearance.serve(clear, spec, proposer, host.members().pacing(), raftThreads);
+                    ? now(Response.DECLINED.answer()) : proposer.fetch(fetch, spec, shortcuts);
+            case Request.Clear clear -> Clearance.serve(clear, spec, proposer, host.members().pacing(), shortcuts);
             case Request.Await await -> proposer.await(slot, await.forRoom());
             case Request.Events events ->
                 spec.hasEvents() ? proposer.events(events, spec) : now(new NodeAnswer.Invalid("'" + spec.name() + "' has no events"));
@@ -470,5 +471,6 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     public void close() {
         streams.close();
         raftThreads.shutdown();
+        shortcuts.shutdown();
     }
 }

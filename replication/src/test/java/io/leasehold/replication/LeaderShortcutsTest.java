@@ -12,8 +12,10 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.rdma.Link;
+import io.leasehold.replication.raft.Groups;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
@@ -21,6 +23,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -31,6 +34,7 @@ import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -39,6 +43,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -217,7 +224,12 @@ final class LeaderShortcutsTest {
             assertDenied(cluster, "writer", 0, conducting(command.apply(new Operation.Destroy(Spec.Kind.MAP, "m"))));
             assertDenied(cluster, "writer", place.group(), new Request.Errand(place.slot(), new Operation.Drop()));
             assertDenied(cluster, "writer", 0, new Request.Vet(spec));
+            RemoteHashMap<Integer, String> readOnly = cluster.connect(SessionOptions.defaults().withPrincipal("reader"))
+                    .map("m", Codec.INT, Codec.UTF_8).timeout(LONG).open();
+            assertThatThrownBy(readOnly::clear).isInstanceOf(AccessDeniedException.class);
             assertThat(map).isEqualTo(Map.of(1, "kept"));
+            map.clear();
+            readOnly.clear();
 
             owner.destroyMap("m");
             ClusterClient reader = Replicas.raw(cluster.session("reader"));
@@ -247,6 +259,67 @@ final class LeaderShortcutsTest {
                 return lookups.stream().allMatch(CompletableFuture::isDone);
             });
             assertThat(lookups).allSatisfy(one -> assertThat(one.join().listing().structure()).isPresent());
+        }
+    }
+
+    private static <T> T field(Object owner, String name, Class<T> type) throws ReflectiveOperationException {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return type.cast(field.get(owner));
+    }
+
+    @Test
+    void aLeaderWithoutAFreeThreadDeclines_andTheClientTakesTheSingleSteps() throws ReflectiveOperationException {
+        Semaphore end = new Semaphore(0);
+        try (TestCluster cluster = TestCluster.durable(root, 1).over(Link.TCP).startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, String> map = map(client, "m", 1);
+            map.putAll(entries(100, 1));
+            ClusterClient raw = Replicas.raw(client.session());
+            Place place = placeOf(raw, "m");
+            Request.Fetch fetch = new Request.Fetch(place.slot(), List.of(ArrayCodec.encode(Codec.INT, 1)));
+            Executor pool = field(field(cluster.node(0).durable(), "provider", Object.class), "shortcuts", Executor.class);
+            IntStream.range(0, ShortcutThreads.THREADS_MAX).forEach(_ -> pool.execute(end::acquireUninterruptibly));
+
+            assertThat(raw.ask(place.group(), fetch, raw.begin("test")).response().isDeclined()).isTrue();
+            assertThat(raw.clear(place, 0, raw.begin("test"))).isEmpty();
+            assertThat(map.get(1)).isEqualTo("v");
+            assertThat(map).hasSize(100);
+            map.clear();
+            assertThat(map).isEmpty();
+
+            end.release(ShortcutThreads.THREADS_MAX);
+            Await.until(LONG, "the leader reads again", () -> !raw.ask(place.group(), fetch, raw.begin("test")).response().isDeclined());
+        } finally {
+            end.release(ShortcutThreads.THREADS_MAX);
+        }
+    }
+
+    @Test
+    void aClearThatFindsNoThreadHalfwaySaysWhereToGoOn() throws ReflectiveOperationException {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteHashMap<Integer, String> map = map(client, "m", 1);
+            int count = 3 * Operation.BATCH_MAX;
+            map.putAll(entries(count, 1));
+            ClusterClient raw = Replicas.raw(client.session());
+            Place place = placeOf(raw, "m");
+            Semaphore threads = new Semaphore(2);
+            Executor twice = step -> {
+                if (!threads.tryAcquire()) {
+                    throw new RejectedExecutionException();
+                }
+                Thread.startVirtualThread(step);
+            };
+            Request.Clear clear = new Request.Clear(new Command(new UUID(1, 1), 1, 1, place.slot(), new Operation.Count()), 0,
+                    (int) LONG.toMillis());
+
+            NodeAnswer answer = Clearance.serve(clear, specOf(raw, "m"),
+                    field(cluster.node(0).durable(), "groups", Groups.class).proposer(place.group()), raw.pacing(), twice).join().answer();
+
+            assertThat(map.size()).isBetween(1, count - 1);
+            assertThat(raw.clear(place, (int) ((NodeAnswer.Value) answer).value(), raw.begin("test"))).hasValue(ScanPage.END);
+            assertThat(map).isEmpty();
         }
     }
 

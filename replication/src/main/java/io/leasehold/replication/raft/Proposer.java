@@ -34,6 +34,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -253,13 +254,21 @@ public final class Proposer {
 
     /// Reads rows of this node's copy of a structure.
     ///
-    /// @param reader runs the read, which may wait for the applier
+    /// @param reader runs the read, which may wait for the applier; if it rejects that, the request is declined
     public CompletableFuture<Response> fetch(Request.Fetch asked, Spec spec, Executor reader) {
-        CompletableFuture<Response> read = read(asked.slot(), spec, true, held -> CompletableFuture.supplyAsync(() -> rowsOf(held, asked),
-                reader), () -> CompletableFuture.completedFuture(Response.DECLINED.answer()));
+        CompletableFuture<Response> read = read(asked.slot(), spec, true, held -> rowsSoon(held, asked, reader),
+                () -> CompletableFuture.completedFuture(Response.DECLINED.answer()));
         CompletableFuture<Response> response = read.thenApply(one -> one.answer() instanceof NodeAnswer.Invalid ? Response.DECLINED : one);
         CompletableFuture<Response> _ = response.whenComplete((_, _) -> read.cancel(false));
         return response;
+    }
+
+    private CompletableFuture<NodeAnswer> rowsSoon(ReplicaState held, Request.Fetch asked, Executor reader) {
+        try {
+            return CompletableFuture.supplyAsync(() -> rowsOf(held, asked), reader);
+        } catch (RejectedExecutionException _) {
+            return CompletableFuture.completedFuture(Response.DECLINED.answer());
+        }
     }
 
     private NodeAnswer rowsOf(ReplicaState held, Request.Fetch asked) {
