@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseRequest;
@@ -78,6 +79,29 @@ final class ShortLivesTest {
                 IntStream.range(0, 32).forEach(other -> map(client, "other" + other).open().close());
                 return codecs.stream().allMatch(codec -> codec.refersTo(null));
             });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 8, 128})
+    void aNewStructureInRecycledMemoryIsEmpty_andWhole(int groups) {
+        try (TestCluster cluster = cluster(1).memory(4 << 20).startAll()) {
+            Leasehold client = cluster.connect();
+            List<Integer> keys = IntStream.range(0, 3000).boxed().toList();
+            for (int life = 0; life < 20; life++) {
+                RemoteHashMap<Integer, Integer> map = map(client, "m")
+                        .options(MapOptions.defaults().withGroupsPerSubtable(groups)).expectedSize(life % 2L * keys.size()).open();
+                RemoteQueue<Integer> queue = client.queue("q", Codec.INT).timeout(LONG).open();
+                assertThat(map.keySet().stream()).isEmpty();
+                assertThat(queue.poll()).isNull();
+
+                map.putAll(Maps.toMap(keys, _ -> -1));
+                queue.addAll(keys);
+                assertThat(map.keySet().stream().sorted().toList()).isEqualTo(keys);
+                assertThat(List.copyOf(queue)).isEqualTo(keys);
+                client.destroyMap("m");
+                assertThat(client.destroy("q")).isTrue();
+            }
         }
     }
 

@@ -39,7 +39,7 @@ final class ChunkLeases implements AutoCloseable {
     private volatile Held[] held = {};
     /// What searches have found: hints, which threads may overwrite. A new table comes after each change of `held`, so that a search in the
     /// old one cannot put what it found into this.
-    private volatile @Nullable Held[] found = new Held[FOUND_PLACES];
+    private volatile @Nullable Held[] found = new Held[1];
     /// The number of the lease granted last, of all heaps that an access may pass through.
     private final AtomicLong grants;
     /// Cleared under the lock.
@@ -118,7 +118,7 @@ final class ChunkLeases implements AutoCloseable {
 
     private @Nullable Held find(long offset) {
         @Nullable Held[] before = found;
-        int place = (int) (offset >>> FOUND_SHIFT) & FOUND_PLACES - 1;
+        int place = (int) (offset >>> FOUND_SHIFT) & before.length - 1;
         Held known = before[place];
         if (known == null || !known.covers(offset, 1)) {
             known = search(held, offset);
@@ -225,7 +225,8 @@ final class ChunkLeases implements AutoCloseable {
 
     private void hold(Held[] next) {
         held = next;
-        found = new Held[FOUND_PLACES];
+        // A handle that only calls never has a lease to find.
+        found = new Held[next.length == 0 ? 1 : FOUND_PLACES];
     }
 
     /// Drops a lease that has ended other than by the clock, so that the next user acquires another.

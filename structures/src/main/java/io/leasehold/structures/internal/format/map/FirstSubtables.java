@@ -53,8 +53,17 @@ public final class FirstSubtables {
         return depth == 0 || (long) shape.bytes() << depth <= WRITE_BYTES;
     }
 
+    /// So many empty buckets. The subtable of `suffix` consists of nothing else.
+    public static long[] buckets(int depth, long suffix, int count) {
+        long[] words = new long[count * SubtableShape.BUCKET_WORDS];
+        for (int word = 0; word < words.length; word += SubtableShape.BUCKET_WORDS) {
+            words[word] = HeaderWord.live(depth, suffix);
+        }
+        return words;
+    }
+
     /// Fills the image of `block` with the subtables from the suffix `first` on, and enters them in the directory.
-    public static void draw(SubtableShape shape, int depth, long first, long block, MemorySegment image, MemorySegment directory) {
+    private static void draw(SubtableShape shape, int depth, long first, long block, MemorySegment image, MemorySegment directory) {
         for (long i = 0; i < image.byteSize() / shape.bytes(); i++) {
             directory.setAtIndex(LittleEndian.LONG, first + i, MapRoot.entry(depth, block + i * shape.bytes()));
             for (int word = 0; word < shape.words(); word += SubtableShape.BUCKET_WORDS) {

@@ -28,6 +28,9 @@ import java.util.List;
 /// A one-sided creator holds an exclusive lease on the root, and looks at its first word afterwards. The node grants none while the engine
 /// works, so of the two exactly one creates the structure.
 record ResidentRoot(ResidentMemory memory) {
+    private static final int PATTERN_BUCKETS = 16;
+    private static final long[] ZEROS = new long[512];
+
     /// Appends the status and the results.
     void serve(ByteBuffer creation, boolean mayWrite, GrowingBuffer response) {
         try {
@@ -114,11 +117,13 @@ record ResidentRoot(ResidentMemory memory) {
         }
         long block = allocateIfFree(MapRoot.bytes(root.rootDepth()), root.shape().bytes() << depth);
         if (block != 0) {
-            MemorySegment subtables = MemorySegment.ofArray(new long[root.shape().words() << depth]);
-            MemorySegment directory = MemorySegment.ofArray(new long[1 << depth]);
-            FirstSubtables.draw(root.shape(), depth, 0, block, subtables, directory);
-            write(block, subtables);
-            write(MapRoot.entryAddress(root.depthAddress(), 0), directory);
+            long[] directory = new long[1 << depth];
+            for (int suffix = 0; suffix < directory.length; suffix++) {
+                long subtable = block + (long) suffix * root.shape().bytes();
+                fill(subtable, root.shape().words(), FirstSubtables.buckets(depth, suffix, PATTERN_BUCKETS));
+                directory[suffix] = MapRoot.entry(depth, subtable);
+            }
+            memory.write(MapRoot.entryAddress(root.depthAddress(), 0), directory, directory.length);
             memory.setWord(root.depthAddress(), depth);
             finish(header);
         }
@@ -129,7 +134,8 @@ record ResidentRoot(ResidentMemory memory) {
         SegmentLayout layout = new SegmentLayout(shape.slots());
         long segment = allocateIfFree(QueueShape.ROOT_BYTES, layout.bytes());
         if (segment != 0) {
-            write(segment, layout.image(0, 0));
+            // The first segment has the serial 0, and no run.
+            fill(segment, layout.bytes() / Long.BYTES, ZEROS);
             shape.encode(root, SegmentLayout.pointer(0, segment));
             finish(root);
         }
@@ -156,12 +162,15 @@ record ResidentRoot(ResidentMemory memory) {
     }
 
     private void finish(MemorySegment root) {
-        write(memory.root() + Long.BYTES, root.asSlice(Long.BYTES));
+        long[] rest = root.asSlice(Long.BYTES).toArray(ValueLayout.JAVA_LONG);
+        memory.write(memory.root() + Long.BYTES, rest, rest.length);
         memory.setWord(memory.root(), root.get(ValueLayout.JAVA_LONG, 0));
     }
 
-    private void write(long address, MemorySegment image) {
-        long[] words = image.toArray(ValueLayout.JAVA_LONG);
-        memory.write(address, words, words.length);
+    /// Overwrites every word of a new block, which may hold old data. An image of the whole would cost more than the writes.
+    private void fill(long address, int words, long[] pattern) {
+        for (int done = 0; done < words; done += pattern.length) {
+            memory.write(address + (long) done * Long.BYTES, pattern, Math.min(pattern.length, words - done));
+        }
     }
 }
