@@ -41,7 +41,7 @@ final class ResidentFaultsTest {
     @Test
     void aCallAfterItsSessionIsNoticed() {
         assertDetects(PlantedFault.in(NODE + "call.EngineAuthoriser.end", "forEach", SKIPPED), ResidentEngineTest.class,
-                "theEngineDoesNothingAfterTheSession", "Expecting empty");
+                "theEngineDoesNothingAfterTheSession", "Expecting code to raise");
     }
 
     @Test
