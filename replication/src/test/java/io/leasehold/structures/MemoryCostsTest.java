@@ -103,7 +103,7 @@ final class MemoryCostsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 0, 13, 17, 20", "3, 0, 15, 19, 32", "3, 3, 9, 8, 2"})
+    @CsvSource({"1, 0, 9, 11, 18", "3, 0, 9, 9, 24", "3, 3, 5, 5, 2"})
     void anArenaIsWonBeforeItOpens_andALocksHandleAsksNothing(int nodes, int replicas, int create, int open, int destroy,
             @TempDir Path root) throws Exception {
         try (TestCluster cluster = (replicas == 0 ? TestCluster.inMemory(nodes) : TestCluster.durable(root, nodes)).over(Link.TCP)
@@ -114,18 +114,16 @@ final class MemoryCostsTest {
                 ArenaBuilder builder = client.arena(name()).timeout(LONG);
                 return (replicas == 0 ? builder : builder.replicas(replicas)).open();
             };
-            arena.apply(far).close();
-            AtomicReference<RemoteArena> opened = new AtomicReference<>();
+            AtomicReference<RemoteArena> opened = new AtomicReference<>(arena.apply(far));
             LockStep.Step opening = () -> opened.set(arena.apply(far));
             LockStep.Step elsewhere = () -> {
                 opened.get().close();
                 arena.apply(near).close();
             };
 
-            assertThat(count(steps, create, () -> { }, opening)).as("create").isLessThanOrEqualTo(create);
-            assertThat(count(steps, open, elsewhere, opening)).as("open").isLessThanOrEqualTo(open);
-            assertThat(count(steps, destroy, elsewhere, () -> assertThat(far.destroy(name())).isTrue())).as("destroy")
-                    .isLessThanOrEqualTo(destroy);
+            assertThat(List.of(count(steps, create, () -> opened.get().close(), opening), count(steps, open, elsewhere, opening),
+                    count(steps, destroy, elsewhere, () -> assertThat(far.destroy(name())).isTrue())))
+                    .containsExactly(create, open, destroy);
             assertThat(count(steps, 0, () -> { }, () -> far.lock(name()))).as("a lock's handle").isZero();
         }
     }

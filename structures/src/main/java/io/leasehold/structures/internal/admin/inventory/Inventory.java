@@ -12,6 +12,7 @@ import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.client.arena.ArenaType;
+import io.leasehold.structures.internal.client.async.Overlap;
 import io.leasehold.structures.internal.client.lock.ClusterLocks;
 import io.leasehold.structures.internal.client.lock.LockType;
 import io.leasehold.structures.internal.client.type.Description;
@@ -24,7 +25,6 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -166,14 +166,15 @@ public final class Inventory {
     }
 
     private List<String> namesAtNodes() {
-        List<String> names = new ArrayList<>();
-        for (int node : opener.session().nodes()) {
-            try {
-                opener.session().successor(Duration.ZERO).on(node).names().forEach(entry -> names.add(entry.name()));
-            } catch (NodeUnavailableException | UnsupportedOperationException _) {
-                // Other memory must be described although a node is away, or too old to list its names.
-            }
+        return Overlap.map(opener.session().nodes(), this::namesAt).stream().flatMap(List::stream).toList();
+    }
+
+    private List<String> namesAt(int node) {
+        try {
+            return opener.session().successor(Duration.ZERO).on(node).names().stream().map(NameEntry::name).toList();
+        } catch (NodeUnavailableException | UnsupportedOperationException _) {
+            // Other memory must be described although a node is away, or too old to list its names.
+            return List.of();
         }
-        return names;
     }
 }

@@ -65,6 +65,10 @@ final class FencedOwner implements AutoCloseable {
 
     private void take() {
         RetryDeadline deadline = object.client().begin("opening arena '" + name + "'");
+        // As a rule the last owner has closed the arena, and left no stamp.
+        if (oust(Edit.NOTHING)) {
+            return;
+        }
         byte[] seen = Edit.NOTHING;
         long seenNanos = 0;
         while (true) {
@@ -76,8 +80,7 @@ final class FencedOwner implements AutoCloseable {
                 seen = stamp;
                 seenNanos = deadline.elapsedNanos();
             }
-            if ((stamp.length == 0 || deadline.elapsedNanos() - seenNanos >= SILENCE_NANOS)
-                    && send(0, stamp, NOTHING, begin()).count() != FencedMapType.REFUSED) {
+            if ((stamp.length == 0 || deadline.elapsedNanos() - seenNanos >= SILENCE_NANOS) && oust(stamp)) {
                 return;
             }
             if (deadline.isOver()) {
@@ -86,6 +89,10 @@ final class FencedOwner implements AutoCloseable {
             }
             deadline.pacing().pause(POLL_NANOS);
         }
+    }
+
+    private boolean oust(byte[] stamp) {
+        return send(0, stamp, NOTHING, begin()).count() != FencedMapType.REFUSED;
     }
 
     private RetryDeadline begin() {
@@ -101,7 +108,7 @@ final class FencedOwner implements AutoCloseable {
                         + "', which has lost its changes since; open it again", null));
             }
             SortedResult result = SortedResult.decode(ObjectStore.resultOf(response, deadline));
-            if (!TYPE.isQuery(fenced)) {
+            if (!TYPE.isQuery(fenced) && result.count() != FencedMapType.REFUSED) {
                 changed = response.position();
             }
             return result;

@@ -9,6 +9,7 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.client.async.Overlap;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +40,9 @@ public final class NamedStore implements Store<Store.Leasable> {
     private final List<Long> checkpoints = new ArrayList<>();
     private byte[] committed = new byte[0];
     private @Nullable NamedPart reserve;
+
+    private record Listed(int node, String name) {
+    }
 
     private NamedStore(ArenaSessions nodes, String name, NamedMemory header, RandomGenerator random) {
         this.nodes = nodes;
@@ -87,9 +91,10 @@ public final class NamedStore implements Store<Store.Leasable> {
     public static void destroy(ArenaSessions nodes, String name, RandomGenerator random) {
         NamedStore store = new NamedStore(nodes, name, nodes.retry(() -> nodes.all().open(name)), random);
         try (store) {
-            store.freePartsExcept(Set.of());
+            store.freeUnused(store.listParts());
             nodes.retry(store.ownership::verify);
             nodes.all().freeNamed(name);
+            store.ownership.abandon();
         } catch (LeaseException e) {
             throw e.afterPartialEffect();
         }
@@ -97,36 +102,53 @@ public final class NamedStore implements Store<Store.Leasable> {
 
     @Override
     public Checkpoint load() {
-        long id = nodes.retry(ownership::verify);
+        List<Listed> parts = Overlap.beside(this::listParts, () -> {
+            committed = Overlap.beside(this::readCheckpoint, this::keepReserve);
+        });
         Checkpoint state = Checkpoint.EMPTY;
-        Set<String> kept = new HashSet<>();
-        if (id != 0) {
-            NamedPart part = find(ownership.node(), id);
-            committed = nodes.retry(part::readAll);
+        if (ownership.inherited() != 0) {
             state = Checkpoint.decode(committed);
-            checkpoints.add(id);
-            kept.add(partName(id));
-            state.parts().forEach(region -> kept.add(partName(region.id())));
+            checkpoints.add(ownership.inherited());
         }
-        freePartsExcept(kept);
+        Set<String> kept = new HashSet<>();
+        checkpoints.forEach(id -> kept.add(partName(id)));
+        state.parts().forEach(region -> kept.add(partName(region.id())));
+        if (reserve != null) {
+            kept.add(partName(reserve.id));
+        }
+        freeUnused(parts.stream().filter(part -> !kept.contains(part.name())).toList());
+        // A large checkpoint needs a larger reserve, and a full node may have room only now.
         keepReserve();
         return state;
     }
 
-    /// Reclaims what an earlier owner allocated and did not commit, or failed to free.
-    private void freePartsExcept(Set<String> kept) {
+    private byte[] readCheckpoint() {
+        return ownership.inherited() == 0 ? new byte[0] : nodes.retry(find(ownership.node(), ownership.inherited())::readAll);
+    }
+
+    private List<Listed> listParts() {
         Session all = nodes.retry(nodes::all);
-        for (int node : all.nodes()) {
-            try {
-                List<String> garbage = partsAt(nodes.at(node), name, all).filter(part -> !kept.contains(part)).toList();
-                if (!garbage.isEmpty()) {
-                    // This comes after the listing, so the list has no part of a later owner.
-                    nodes.retry(ownership::verify);
-                    garbage.forEach(part -> free(node, part));
-                }
-            } catch (NodeUnavailableException | UnsupportedOperationException e) {
-                LOG.log(System.Logger.Level.WARNING, "node {0} may keep unused parts of arena ''{1}'': {2}", node, name, e.getMessage());
-            }
+        return Overlap.map(all.nodes(), node -> listParts(node, all)).stream().flatMap(List::stream).toList();
+    }
+
+    private List<Listed> listParts(int node, Session all) {
+        try {
+            return partsAt(nodes.at(node), name, all).map(part -> new Listed(node, part)).toList();
+        } catch (NodeUnavailableException | UnsupportedOperationException e) {
+            LOG.log(System.Logger.Level.WARNING, "node {0} may keep unused parts of arena ''{1}'': {2}", node, name, e.getMessage());
+            return List.of();
+        }
+    }
+
+    /// Reclaims what an earlier owner allocated and did not commit, or failed to free.
+    private void freeUnused(List<Listed> parts) {
+        if (!parts.isEmpty()) {
+            // This comes after the listing, so the list has no part of a later owner.
+            nodes.retry(ownership::verify);
+            List<Listed> _ = Overlap.map(parts, part -> {
+                free(part.node(), part.name());
+                return part;
+            });
         }
     }
 
@@ -262,14 +284,7 @@ public final class NamedStore implements Store<Store.Leasable> {
         @Override
         public Grant acquire() {
             Session at = nodes.at(node());
-            Lease lease;
-            try {
-                lease = at.acquireWrite(memory, ArenaSessions.term(at));
-            } catch (LeaseException e) {
-                // A later owner may hold the part or have freed it, and the caller should learn of that owner.
-                ownership.verify();
-                throw e instanceof NoSuchNameException gone ? lose(node(), gone) : e;
-            }
+            Lease lease = leaseAt(at);
             try {
                 ownership.verify();
             } catch (RuntimeException e) {
@@ -279,11 +294,25 @@ public final class NamedStore implements Store<Store.Leasable> {
             return new Grant(at, lease);
         }
 
+        private Lease leaseAt(Session at) {
+            try {
+                return at.acquireWrite(memory, ArenaSessions.term(at));
+            } catch (LeaseException e) {
+                // A later owner may hold the part or have freed it, and the caller should learn of that owner.
+                ownership.verify();
+                throw e instanceof NoSuchNameException gone ? lose(node(), gone) : e;
+            }
+        }
+
+        /// Reads a checkpoint. That needs no confirmed ownership, since nobody changes one that is committed.
         byte[] readAll() {
-            try (Lease lease = acquire().lease()) {
+            Lease lease = leaseAt(nodes.at(node()));
+            try {
                 byte[] bytes = new byte[Math.toIntExact(memory.lengthBytes())];
                 lease.read(0, MemorySegment.ofArray(bytes));
                 return bytes;
+            } finally {
+                lease.relinquishNow();
             }
         }
 

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.arena;
 
 import com.google.common.collect.Comparators;
+import com.google.common.primitives.Longs;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Lease;
 import io.leasehold.lease.LeaseConflictException;
@@ -39,11 +40,14 @@ final class Ownership implements AutoCloseable {
     private static final int RENEWALS_PER_TERM = 3;
     /// Until a renewal succeeds, another opener may take over while this one serves its cache.
     private static final Duration RENEWAL_RETRY_PAUSE = Duration.ofMillis(100);
+    /// The node may still be ending the opener's exclusive lease when the request for its first shared one arrives.
+    private static final Duration HANDOVER_PATIENCE = Duration.ofSeconds(1);
     private static final Threads.Starter WORKER = Threads.upkeep("leasehold-arena-owner");
 
     private final ArenaSessions nodes;
     private final NamedMemory header;
     private final long token;
+    private volatile long inherited;
     private volatile boolean isClosed;
     // Guarded by this. The token was in the header after this lease had been granted.
     private @Nullable Lease held;
@@ -82,26 +86,28 @@ final class Ownership implements AutoCloseable {
     }
 
     private Duration writeToken() {
-        try (Lease lease = acquire(LeaseMode.EXCLUSIVE)) {
+        // An opener that waited in the node's queue would block the owner's next lease, and so oust a live owner.
+        Lease lease = acquire(LeaseMode.EXCLUSIVE, Duration.ZERO);
+        try {
             ByteBuffer found = read(lease);
             if (found.getLong(0) != MAGIC && !found.equals(ByteBuffer.allocate(HEADER_BYTES))) {
                 throw new IllegalArgumentException("named memory '" + header.name() + "' is no arena, or has a newer format");
             }
-            if (found.getLong(0) != MAGIC) {
-                writeWord(lease, 0, MAGIC);
-            }
-            writeWord(lease, TOKEN, token);
+            inherited = found.getLong(CHECKPOINT);
+            lease.write(0, ByteBuffer.allocate(2 * Long.BYTES).putLong(MAGIC).putLong(token).array());
             return ArenaSessions.term(nodes.at(node()));
+        } finally {
+            // The node sees this before the session's request for the shared lease.
+            lease.relinquishNow();
         }
     }
 
-    private Lease acquire(LeaseMode mode) {
+    private Lease acquire(LeaseMode mode, Duration patience) {
         Session at = nodes.at(node());
         LeaseRequest request = LeaseRequest.of(header.address(), HEADER_BYTES, Set.of(AccessRight.READ, AccessRight.WRITE), mode,
                 ArenaSessions.term(at));
         try {
-            // An opener that waited in the node's queue would block the owner's next lease, and so oust a live owner.
-            return at.acquireUntimed(header, request.withPatience(Duration.ZERO));
+            return at.acquireUntimed(header, request.withPatience(patience));
         } catch (NoSuchNameException e) {
             throw nodes.lose(() -> NoSuchNameException.of("arena '" + header.name() + "' was destroyed, or node " + node()
                     + " has restarted", e));
@@ -114,12 +120,13 @@ final class Ownership implements AutoCloseable {
         return ByteBuffer.wrap(bytes);
     }
 
-    private static void writeWord(Lease lease, int offset, long word) {
-        lease.write(offset, ByteBuffer.allocate(Long.BYTES).putLong(word).array());
-    }
-
     int node() {
         return header.address().node();
+    }
+
+    /// The id of the checkpoint that the earlier owners have left, or 0.
+    long inherited() {
+        return inherited;
     }
 
     /// Confirms the ownership at the node, which may have ended a lease that still seems live here. Returns the checkpoint's id, or 0.
@@ -130,7 +137,7 @@ final class Ownership implements AutoCloseable {
     /// Makes `checkpoint` the state that the next opener finds, by one aligned word that cannot tear.
     void commit(long checkpoint) {
         long _ = withLease(lease -> {
-            writeWord(lease, CHECKPOINT, checkpoint);
+            lease.write(CHECKPOINT, Longs.toByteArray(checkpoint));
             return checkpoint;
         });
     }
@@ -147,7 +154,7 @@ final class Ownership implements AutoCloseable {
         if (isClosed) {
             throw new IllegalStateException("the arena is closed");
         }
-        Lease next = acquire(LeaseMode.SHARED);
+        Lease next = acquire(LeaseMode.SHARED, held == null ? HANDOVER_PATIENCE : Duration.ZERO);
         try {
             requireToken(next);
         } catch (RuntimeException e) {
@@ -188,6 +195,14 @@ final class Ownership implements AutoCloseable {
             renewAfter(Comparators.min(period, RENEWAL_RETRY_PAUSE), period);
         } catch (IllegalStateException _) {
             // The program has closed the arena or the session.
+        }
+    }
+
+    /// As [#close], for a header that is freed, so that no opener waits for the lease.
+    synchronized void abandon() {
+        isClosed = true;
+        if (held != null) {
+            held.relinquishNow();
         }
     }
 

@@ -2,10 +2,12 @@ package io.leasehold.structures.internal.client.arena;
 
 import com.google.common.collect.Lists;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.client.async.Overlap;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
@@ -35,7 +37,8 @@ final class Regions<M extends Store.Memory> {
         this.nodes = nodes;
         this.store = store;
         transfers = store.transfers();
-        existing.forEach(part -> regions.put(part.region(), store.open(part)));
+        Overlap.map(existing, part -> Map.entry(part.region(), store.open(part)))
+                .forEach(found -> regions.put(found.getKey(), found.getValue()));
     }
 
     long bytes() {

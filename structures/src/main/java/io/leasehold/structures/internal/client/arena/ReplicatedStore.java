@@ -6,6 +6,7 @@ import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.client.async.Overlap;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.sorted.ObjectKind;
@@ -135,22 +136,29 @@ public final class ReplicatedStore implements Store<Store.Memory>, Transfers<Sto
 
     @Override
     public Checkpoint load() {
-        byte[] header = readAll(HEADER);
-        Checkpoint state = Checkpoint.EMPTY;
-        if (header.length > 0) {
-            checkpoints.add(Longs.fromByteArray(header));
-            committed = readAll(checkpoints.getFirst());
-            state = Checkpoint.decode(committed);
-        }
+        List<Long> parts = Overlap.beside(this::listParts, this::readCheckpoint);
+        Checkpoint state = checkpoints.isEmpty() ? Checkpoint.EMPTY : Checkpoint.decode(committed);
         // This reclaims what an earlier owner did not commit, or failed to free.
         Set<Long> kept = new HashSet<>(checkpoints);
         state.parts().forEach(part -> kept.add(part.id()));
-        for (long id = partAfter(HEADER); id > HEADER; id = partAfter(id)) {
-            if (!kept.contains(id)) {
-                free(id);
-            }
-        }
+        parts.stream().filter(id -> !kept.contains(id)).forEach(this::free);
         return state;
+    }
+
+    private void readCheckpoint() {
+        byte[] header = readAll(HEADER);
+        if (header.length > 0) {
+            checkpoints.add(Longs.fromByteArray(header));
+            committed = readAll(checkpoints.getFirst());
+        }
+    }
+
+    private List<Long> listParts() {
+        List<Long> parts = new ArrayList<>();
+        for (long id = partAfter(HEADER); id > HEADER; id = partAfter(id)) {
+            parts.add(id);
+        }
+        return parts;
     }
 
     /// Returns 0 after the last.

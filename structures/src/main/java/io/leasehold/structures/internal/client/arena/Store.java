@@ -28,7 +28,7 @@ public interface Store<M extends Store.Memory> extends AutoCloseable {
     /// The state that the arena was left in.
     Checkpoint load();
 
-    /// Finds a region of that state.
+    /// Finds a region of that state. Several threads may do so at once.
     M open(Checkpoint.Part part);
 
     /// Allocates a region, in one attempt.
