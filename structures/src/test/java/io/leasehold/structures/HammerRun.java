@@ -41,6 +41,8 @@ record HammerRun(DeviceOptions nodeDevice, List<String> clientDevices, int threa
     private static final long PIECE_BYTES = 4096;
     /// The root, the last segments, and pieces that are held in part: sixteen.
     private static final long EMPTY_QUEUE_BYTES_MAX = 16 * PIECE_BYTES;
+    /// On a card, the first engine opens a loopback for its atomics, which the node keeps. Each of its ends has a thread.
+    private static final long ENGINE_QUEUE_PAIRS = 2;
     /// To start, to write its history down, and to end.
     private static final long PROCESS_PATIENCE_SECONDS = 180;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -61,8 +63,9 @@ record HammerRun(DeviceOptions nodeDevice, List<String> clientDevices, int threa
                         .isLessThanOrEqualTo(EMPTY_QUEUE_BYTES_MAX);
                 RemoteQueue.destroy(session, HammerClient.QUEUE_NAME);
             }
-            Await.until(PATIENCE, "all of the node's resources to come back, seed " + seed,
-                    () -> inUse(node.counts()).equals(inUse(before)));
+            List<Long> expected = inUse(before, node.address().toString().startsWith("verbs:") ? ENGINE_QUEUE_PAIRS : 0);
+            boolean _ = Await.holdsWithin(PATIENCE, () -> inUse(node.counts(), 0).equals(expected));
+            assertThat(inUse(node.counts(), 0)).as("the node's resources at the end, seed %s", seed).isEqualTo(expected);
             check(operations, seed);
         }
     }
@@ -83,11 +86,11 @@ record HammerRun(DeviceOptions nodeDevice, List<String> clientDevices, int threa
     }
 
     /// Without what the node keeps for the next lease: its windows, unbound, and its regions.
-    private static List<Long> inUse(NodeCounts counts) {
+    private static List<Long> inUse(NodeCounts counts, long moreQueuePairs) {
         return List.of((long) counts.sessions(), (long) counts.leases(), (long) counts.keysInUse(), (long) counts.wordsInUse(),
                 (long) counts.lockedRanges(), counts.sessionBytes(), counts.namedBytes(), counts.heapBytes(),
                 counts.quarantinedBytes(), counts.freeBytes(), (long) counts.device().boundWindows(),
-                (long) counts.device().queuePairs(), (long) counts.device().threads());
+                counts.device().queuePairs() + moreQueuePairs, counts.device().threads() + moreQueuePairs);
     }
 
     private List<Operation> hammer(MemoryNode node, Path folder, long seed) throws IOException, InterruptedException {
