@@ -3,6 +3,7 @@ package io.leasehold.lease;
 import io.leasehold.lease.internal.client.lookup.ClusterOpening;
 import io.leasehold.lease.internal.client.lookup.ClusterRemoval;
 import io.leasehold.lease.internal.client.lookup.MemoryInquiry;
+import io.leasehold.lease.internal.client.lookup.RecentLives;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.names.Inquiry;
 import io.leasehold.lease.internal.names.ReservedNames;
@@ -29,12 +30,18 @@ final class ClusterNames {
     private final SessionNodes nodes;
     private final Catalogue catalogue;
     private final IntFunction<Session> parts;
+    private final RecentLives lives;
 
     /// @param parts the session's part at a node
-    ClusterNames(SessionNodes nodes, Catalogue catalogue, IntFunction<Session> parts) {
+    ClusterNames(SessionNodes nodes, Catalogue catalogue, IntFunction<Session> parts, RecentLives lives) {
         this.nodes = nodes;
         this.catalogue = catalogue;
         this.parts = parts;
+        this.lives = lives;
+    }
+
+    RecentLives lives() {
+        return lives;
     }
 
     /// A kind of thing that has names: what to do with one of them at its node, by its name there. Opening and destroying throw
@@ -93,30 +100,24 @@ final class ClusterNames {
                 Objects.requireNonNullElse(placement, Placement.anywhere()));
         ClusterOpening.Found seen = opening.run();
         if (seen != null) {
-            return new NodeNames(seen.home().core()).memoryOf(name, seen.home().heap(seen.life()).orElseThrow());
+            NamedMemory memory = new NodeNames(seen.home().core()).memoryOf(name, seen.home().heap(seen.life()).orElseThrow());
+            lives.add(name, ReservedNames.wordOf(memory.address().node(), seen.life()));
+            return memory;
         }
         if (placement == null && opening.isAbsent()) {
             throw noSuchName(kind, name);
         }
-        Found<NamedMemory> found = opening.agreedWord() == 0 ? null : follow(kind, name, opening.agreedWord());
-        return found != null ? found.thing : open(kind, name, placement);
+        Found<NamedMemory> agreed = opening.agreedWord() == 0 ? null : follow(kind, name, opening.agreedWord());
+        Found<NamedMemory> found = agreed != null ? agreed : find(kind, name, placement);
+        lives.add(name, found.word);
+        return found.thing;
     }
 
-    /// As [#free], in the same order, but it asks all registrars at once.
+    /// As [#free], by requests that each take several steps as far as nothing is unusual.
     void freeMemory(Kind<NamedMemory> kind, String name) {
         String _ = Catalogue.key(kind.name, name);
-        long word = isLock(name) ? 0 : ClusterRemoval.wordOfMemory(nodes, name);
-        int home = Catalogue.node(word);
-        if (word == 0 || !nodes.numbers().contains(home) || !nodes.seemsWell(home)) {
+        if (isLock(name) || !finish(kind, name, ClusterRemoval.ofMemory(nodes, name, lives.remove(name)), kind.destroy)) {
             free(kind, name, kind.destroy);
-        } else if (!destroyIfReachable(kind, home, ReservedNames.local(name, word), kind.destroy)) {
-            free(kind, name, kind.destroy, other -> other == word);
-        } else if (!ClusterRemoval.forgetMemory(nodes, name, word)) {
-            try {
-                free(kind, name, kind.destroy, other -> other == word);
-            } catch (LeaseException e) {
-                LOG.log(System.Logger.Level.DEBUG, "the catalogue may keep an entry for '" + name + "', which leads to nothing", e);
-            }
         }
     }
 
@@ -128,8 +129,12 @@ final class ClusterNames {
     /// See [Session#tryDestroy].
     boolean tryFree(Kind<?> kind, String name, String structure, @Nullable RemoteHeap likely, BiConsumer<Session, String> destroy) {
         String _ = Catalogue.key(kind.name, name);
-        ClusterRemoval removal = ClusterRemoval.run(nodes, name, structure,
-                likely == null ? 0 : ReservedNames.wordOf(likely.root().node(), likely.name()));
+        long word = likely == null ? 0 : ReservedNames.wordOf(likely.root().node(), likely.name());
+        return finish(kind, name, ClusterRemoval.ofStructure(nodes, name, structure, word), destroy);
+    }
+
+    /// Takes the single steps that `removal` has left, and returns `false` if it has not begun.
+    private boolean finish(Kind<?> kind, String name, ClusterRemoval removal, BiConsumer<Session, String> destroy) {
         if (removal.word() == 0 || removal.isComplete()) {
             return removal.isComplete();
         }
@@ -137,7 +142,10 @@ final class ClusterNames {
             if (removal.isDestroyed()) {
                 sweepParts(kind, name, removal.word());
             }
-            free(kind, name, removal.isDestroyed() ? kind.destroy : destroy, word -> word == removal.word());
+            boolean isFree = free(kind, name, removal.isDestroyed() ? kind.destroy : destroy, word -> word == removal.word());
+            if (!isFree && !removal.isDestroyed()) {
+                throw ClusterRemoval.anotherLifeStays(name);
+            }
         } catch (LeaseException e) {
             if (!removal.isDestroyed()) {
                 throw e.effect() == LeaseException.Effect.NONE
@@ -288,11 +296,12 @@ final class ClusterNames {
     /// @param destroy destroys it at the node to which the name leads, by its name there
     /// @throws NoSuchNameException if it meant nothing
     <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy) {
-        free(kind, name, destroy, _ -> true);
+        boolean _ = free(kind, name, destroy, _ -> true);
     }
 
     /// @param isMeant chooses the words whose things are destroyed
-    private <T> void free(Kind<T> kind, String name, BiConsumer<Session, String> destroy, LongPredicate isMeant) {
+    /// @return whether the registrars have had no other word
+    private <T> boolean free(Kind<T> kind, String name, BiConsumer<Session, String> destroy, LongPredicate isMeant) {
         Catalogue.Poll poll = catalogue.poll(Catalogue.key(kind.name, name));
         catalogue.requireEnough(poll);
         boolean isFreed = false;
@@ -319,6 +328,7 @@ final class ClusterNames {
         if (!isFreed) {
             throw noSuchName(kind, name);
         }
+        return poll.words().stream().allMatch(isMeant::test);
     }
 
     /// A name must not stay bound to a node that has died, so only the failures of a node that still responds are thrown.

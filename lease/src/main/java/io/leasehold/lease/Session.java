@@ -2,6 +2,7 @@ package io.leasehold.lease;
 
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.call.Delegation;
+import io.leasehold.lease.internal.client.lookup.RecentLives;
 import io.leasehold.lease.internal.client.session.ClientListing;
 import io.leasehold.lease.internal.client.session.ClusterNodes;
 import io.leasehold.lease.internal.client.session.HeldLease;
@@ -80,8 +81,12 @@ public final class Session implements AutoCloseable {
     }
 
     private Session(SessionNodes nodes) {
+        this(nodes, new RecentLives());
+    }
+
+    private Session(SessionNodes nodes, RecentLives lives) {
         this.nodes = nodes;
-        names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(nodes, this::on, RANDOM_IDS), this::on);
+        names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(nodes, this::on, RANDOM_IDS), this::on, lives);
     }
 
     /// Connects to a node with a device of its own. It makes one attempt, so it fails at once where no node listens.
@@ -199,7 +204,8 @@ public final class Session implements AutoCloseable {
     ///         attempts go on in the background
     /// @throws IllegalStateException if the program has closed the session
     public Session successor(Duration timeout) {
-        return new Session(nodes.successor(SystemClock.nanosOf(timeout)));
+        SessionNodes next = nodes.successor(SystemClock.nanosOf(timeout));
+        return names == null ? new Session(next) : new Session(next, names.lives());
     }
 
     /// Completes when the session has ended, for whatever reason. A cluster's session stays connected to the node from then on.
@@ -655,6 +661,8 @@ public final class Session implements AutoCloseable {
     }
 
     /// Frees named memory; leases on it end.
+    ///
+    /// @throws OutcomeUnknownException if it may have been freed, also if other memory has the name by then, which stays
     public void freeNamed(String name) {
         if (names == null) {
             nodes.only("free").call("free " + name, new FreeNamed(name), Done.class);

@@ -4,8 +4,11 @@ import static io.leasehold.rig.TestCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Placement;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
@@ -13,7 +16,9 @@ import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.LockStep;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -21,6 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +78,62 @@ final class MemoryCostsTest {
     }
 
     @Test
+    void aSessionAndItsSuccessorFreeWhatItHasOpenedInTwo_andALaterLifeInThree() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll(); LockStep steps = before(cluster)) {
+            Session near = cluster.connect().session();
+            Session far = cluster.client(steps.list()).session();
+            LockStep.Step created = () -> far.openOrCreate(name(), 64);
+            LockStep.Step opened = () -> {
+                near.openOrCreate(name(), 64, Placement.on(2));
+                far.open(name());
+            };
+            LockStep.Step stale = () -> {
+                created.run();
+                near.freeNamed(name());
+                near.openOrCreate(name(), 64);
+            };
+            LockStep.Step free = () -> far.freeNamed(name());
+
+            assertThat(List.of(count(steps, 2, created, free), count(steps, 2, opened, free),
+                    count(steps, 2, opened, () -> far.successor(LONG).freeNamed(name())), count(steps, 3, stale, free)))
+                    .containsExactly(2, 2, 2, 3);
+            far.openOrCreate("gone", 64);
+            near.freeNamed("gone");
+            assertThatThrownBy(() -> far.freeNamed("gone")).isInstanceOf(NoSuchNameException.class);
+            Await.until(LONG, "no memory and no entry is left",
+                    () -> near.nodes().stream().allMatch(node -> near.on(node).names().isEmpty()));
+        }
+    }
+
+    @Test
+    void aFreeThatHitsOnlyAnEarlierLifeLeavesTheLaterOne_andReportsNoSuccess() {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll()) {
+            Session client = cluster.connect().session();
+            Session other = cluster.connect().session();
+            client.openOrCreate("m", 64);
+            // This waits for the creator's last request to each node.
+            client.open("m");
+            IntStream.range(0, 3).forEach(node -> dropEntry(other.on(node), "m"));
+            NamedMemory later = other.openOrCreate("m", 128);
+
+            assertThatThrownBy(() -> client.freeNamed("m")).isInstanceOf(OutcomeUnknownException.class);
+
+            assertThat(other.open("m").address()).isEqualTo(later.address());
+            client.freeNamed("m");
+            Await.until(LONG, "no memory and no entry is left",
+                    () -> other.nodes().stream().allMatch(node -> other.on(node).names().isEmpty()));
+        }
+    }
+
+    /// As a free does that cannot reach the memory's node.
+    private static void dropEntry(Session registrar, String name) {
+        try (Lease entry = registrar.acquire(LeaseRequest.write(registrar.open("catalogue/named memory/" + name).address(),
+                2 * Long.BYTES, Duration.ofSeconds(5)).autoExtended())) {
+            entry.write(0, MemorySegment.ofArray(new long[2]));
+        }
+    }
+
+    @Test
     void rivalsCreateOneMemory_andTheLosersLeaveNothing() {
         try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll();
                 ExecutorService threads = Executors.newCachedThreadPool()) {
@@ -103,7 +165,7 @@ final class MemoryCostsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 0, 9, 11, 18", "3, 0, 9, 9, 24", "3, 3, 5, 5, 2"})
+    @CsvSource({"1, 0, 9, 11, 18", "3, 0, 9, 9, 23", "3, 3, 5, 5, 2"})
     void anArenaIsWonBeforeItOpens_andALocksHandleAsksNothing(int nodes, int replicas, int create, int open, int destroy,
             @TempDir Path root) throws Exception {
         try (TestCluster cluster = (replicas == 0 ? TestCluster.inMemory(nodes) : TestCluster.durable(root, nodes)).over(Link.TCP)

@@ -6,8 +6,8 @@ import io.leasehold.lease.internal.client.session.ResumableSession.Hold;
 import io.leasehold.lease.internal.client.session.SessionCore;
 import io.leasehold.lease.internal.client.session.SessionNodes;
 import io.leasehold.lease.internal.protocol.ControlMessage.LookUp;
-import io.leasehold.lease.internal.protocol.ControlMessage.NameRequest;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reply;
+import io.leasehold.lease.internal.protocol.ControlMessage.Request;
 import io.leasehold.lease.internal.protocol.Feature;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -53,7 +53,7 @@ final class Round implements AutoCloseable {
     }
 
     /// Sends nothing to a node that is unreachable, or of an earlier release.
-    Optional<Sent> send(int node, NameRequest request) {
+    Optional<Sent> send(int node, Request request) {
         try {
             Hold hold = nodes.at(node).resumable().hold();
             holds.add(hold);
@@ -72,7 +72,7 @@ final class Round implements AutoCloseable {
     }
 
     /// As [#send], for each of `some`.
-    Map<Integer, Sent> sendAll(Collection<Integer> some, IntFunction<NameRequest> request) {
+    Map<Integer, Sent> sendAll(Collection<Integer> some, IntFunction<Request> request) {
         Map<Integer, Sent> sent = new TreeMap<>();
         some.forEach(node -> send(node, request.apply(node)).ifPresent(one -> sent.put(node, one)));
         return sent;
