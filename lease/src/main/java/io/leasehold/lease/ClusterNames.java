@@ -75,6 +75,12 @@ final class ClusterNames {
         return found.home().heap(found.life()).map(root -> new NodeNames(found.home().core()).handleOf(name, root, pieces)).orElse(null);
     }
 
+    /// See [Session#lacksHeap].
+    boolean lacksHeap(Kind<RemoteHeap> kind, String name) {
+        ClusterOpening opening = opening(kind, new MemoryInquiry(nodes, AccessPolicy.Kind.HEAP, name, 0, null), Placement.anywhere());
+        return opening.run() == null && opening.isAbsent();
+    }
+
     private ClusterOpening opening(Kind<?> kind, Inquiry inquiry, Placement placement) {
         String name = inquiry.name();
         String _ = Catalogue.key(kind.name, name);
@@ -96,7 +102,7 @@ final class ClusterNames {
         if (isLock(name)) {
             return open(kind, name, placement);
         }
-        ClusterOpening opening = opening(kind, new MemoryInquiry(nodes, name, bytes, placement),
+        ClusterOpening opening = opening(kind, new MemoryInquiry(nodes, AccessPolicy.Kind.NAMED, name, bytes, placement),
                 Objects.requireNonNullElse(placement, Placement.anywhere()));
         ClusterOpening.Found seen = opening.run();
         if (seen != null) {

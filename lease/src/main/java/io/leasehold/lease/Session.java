@@ -728,6 +728,13 @@ public final class Session implements AutoCloseable {
         return names == null ? new NodeNames(nodes.only("open heap")).openHeap(name, 0, false) : names.open(heaps(0), name, null);
     }
 
+    /// Whether one round trip shows that the session's cluster has no such heap. If not, [#openHeap(String)] has to tell.
+    /// @hidden
+    @InternalApi
+    public boolean lacksHeap(String name) {
+        return names != null && names.lacksHeap(heaps(0), name);
+    }
+
     /// Opens or creates the heap of a structure in as few round trips as the nodes allow, with a [RemoteHeap#sighting].
     ///
     /// @return `null` if the caller has to take the single steps, which report or mend whatever is unusual

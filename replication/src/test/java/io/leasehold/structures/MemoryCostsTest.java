@@ -164,8 +164,21 @@ final class MemoryCostsTest {
         }
     }
 
+    @Test
+    void aReplicatedArenaOfManyRegionsOpensAsFastAsAnEmptyOne(@TempDir Path root) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(root, 3).over(Link.TCP).startAll(); LockStep steps = before(cluster)) {
+            ArenaBuilder builder = cluster.client(steps.list()).arena("regions").timeout(LONG).replicas(3);
+            AtomicReference<RemoteArena> opened = new AtomicReference<>(builder.open());
+            for (int region = 0; region < 8; region++) {
+                opened.get().putLong(opened.get().malloc(4 << 20), 1);
+            }
+
+            assertThat(count(steps, 5, () -> opened.get().close(), () -> opened.set(builder.open()))).isEqualTo(5);
+        }
+    }
+
     @ParameterizedTest
-    @CsvSource({"1, 0, 9, 11, 18", "3, 0, 9, 9, 23", "3, 3, 5, 5, 2"})
+    @CsvSource({"1, 0, 8, 8, 11", "3, 0, 8, 6, 11", "3, 3, 4, 5, 2"})
     void anArenaIsWonBeforeItOpens_andALocksHandleAsksNothing(int nodes, int replicas, int create, int open, int destroy,
             @TempDir Path root) throws Exception {
         try (TestCluster cluster = (replicas == 0 ? TestCluster.inMemory(nodes) : TestCluster.durable(root, nodes)).over(Link.TCP)

@@ -52,6 +52,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -285,8 +286,16 @@ public final class Leasehold implements AutoCloseable {
         if (!session().isDurable() && opener.tryDestroy("", Objects.requireNonNull(name, "name"))) {
             return true;
         }
-        return opener.destroyAsLastSeen(name) || describe(name).filter(found -> found.kind() != StructureInfo.Kind.LOCK)
-                .map(found -> findsName(() -> destroy(found))).orElseGet(() -> destroyUndescribed(name));
+        return opener.destroyAsLastSeen(name) || destroyDescribed(Objects.requireNonNull(name, "name"));
+    }
+
+    private boolean destroyDescribed(String name) {
+        AtomicReference<Runnable> asArena = new AtomicReference<>();
+        return new Inventory(opener).describeLikelyMemory(name, (home, header) -> asArena.set(() -> ArenaType.destroyAt(home, header)))
+                .map(StructureInfo::new).filter(found -> found.kind() != StructureInfo.Kind.LOCK)
+                .map(found -> findsName(found.description.type().equals(ArenaType.TYPE) ? Objects.requireNonNull(asArena.get())
+                        : () -> destroy(found)))
+                .orElseGet(() -> destroyUndescribed(name));
     }
 
     /// In a cluster, [#describe] misses what has lost its root, and does not wait for the one member that the client has named.

@@ -122,6 +122,20 @@ final class LostArenaTest {
     }
 
     @Test
+    void aSuccessorOfManyPartsIsDestroyedWhole() {
+        cluster.start(home);
+        Leasehold client = cluster.client(0, 1, 2);
+        try (RemoteArena arena = client.arena().named("heap").open()) {
+            arena.setRoot(arena.malloc(64 << 20));
+        }
+        assertThat(parts()).hasSizeGreaterThan(16);
+
+        assertThat(client.destroy("heap")).isTrue();
+
+        assertThat(parts()).isEmpty();
+    }
+
+    @Test
     void thePartsOfItsSuccessorAreNotReported() {
         cluster.start(home);
         try (RemoteArena arena = cluster.client(0, 1, 2).arena().named("heap").open()) {

@@ -9,15 +9,11 @@ import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
-/// Asks for a cluster's named memory.
+/// Asks for a cluster's named memory, or whether it has a heap.
 ///
 /// @param placement where to create it if the name is free; `null` not to create it
-public record MemoryInquiry(SessionNodes nodes, String name, long bytes, @Nullable Placement placement) implements Inquiry {
-
-    @Override
-    public AccessPolicy.Kind kind() {
-        return AccessPolicy.Kind.NAMED;
-    }
+public record MemoryInquiry(SessionNodes nodes, AccessPolicy.Kind kind, String name, long bytes, @Nullable Placement placement)
+        implements Inquiry {
 
     @Override
     public boolean calls(boolean hasStream) {

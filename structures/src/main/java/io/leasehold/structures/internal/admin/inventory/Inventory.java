@@ -5,6 +5,7 @@ import com.google.common.collect.Streams;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NameEntry;
+import io.leasehold.lease.NamedMemory;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -29,6 +30,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,6 +39,7 @@ import java.util.stream.Stream;
 public final class Inventory {
     private final Opener opener;
     private final Supplier<List<String>> namesAtNodes = Suppliers.memoize(this::namesAtNodes);
+    private final Supplier<Boolean> isAlone = Suppliers.memoize(this::isAlone);
     private final Set<Integer> silentGroups = new HashSet<>();
 
     /// A structure, and where it lies. `StructureInfo` explains the components.
@@ -99,19 +102,36 @@ public final class Inventory {
         } catch (NodeUnavailableException | OutcomeUnknownException _) {
             return Optional.of(new Found(Description.of(new Other("unreachable", isHeap), entry.name()), 0, 1, entry.bytes(), true));
         }
-        return isHeap ? heap(entry.name(), entry.bytes()) : memory(entry.name());
+        return isHeap ? heap(entry.name(), entry.bytes()) : memory(entry.name(), (_, _) -> { });
+    }
+
+    private boolean isAlone() {
+        return !opener.session().isOfCluster() && opener.cluster().isEmpty();
     }
 
     private Inventory home(AccessPolicy.Kind kind, String name) {
-        return !opener.session().isOfCluster() && opener.cluster().isEmpty() ? this
-                : new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
+        return isAlone.get() ? this : new Inventory(opener.home(kind, name, TimeLimit.fixed(Duration.ZERO)));
     }
 
     public Optional<Found> describe(String name) {
+        return describe(name, true, (_, _) -> { });
+    }
+
+    /// As [#describe(String)], but quicker for a name that is no heap's.
+    ///
+    /// @param onMemory gets the named memory that is described, and the way to it, which saves the caller a second lookup
+    public Optional<Found> describeLikelyMemory(String name, BiConsumer<Opener, NamedMemory> onMemory) {
+        return describe(name, false, onMemory);
+    }
+
+    private Optional<Found> describe(String name, boolean expectsHeap, BiConsumer<Opener, NamedMemory> onMemory) {
         String lock = ReservedNames.LOCK_PREFIX + name;
         return opener.replication(TimeLimit.DEFAULT).flatMap(catalogue -> catalogue.find(name).map(one -> of(catalogue, one)))
-                .or(() -> home(AccessPolicy.Kind.HEAP, name).heap(name, 0)).or(() -> home(AccessPolicy.Kind.NAMED, name).memory(name))
-                .or(() -> replicatedLock(name)).or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock));
+                .or(() -> Optional.of(home(AccessPolicy.Kind.HEAP, name))
+                        .filter(home -> expectsHeap || !home.look(now -> now.lacksHeap(name)).orElse(false))
+                        .flatMap(home -> home.heap(name, 0)))
+                .or(() -> home(AccessPolicy.Kind.NAMED, name).memory(name, onMemory))
+                .or(() -> replicatedLock(name)).or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock, onMemory));
     }
 
     /// Returns nothing if the name does not exist, or not any more.
@@ -151,8 +171,10 @@ public final class Inventory {
         return new Found(Description.of(LockType.TYPE, name), locks.replicas(), 1, 0);
     }
 
-    private Optional<Found> memory(String name) {
-        return look(now -> now.open(name)).flatMap(memory -> opener.types().get().stream()
+    private Optional<Found> memory(String name, BiConsumer<Opener, NamedMemory> onMemory) {
+        Optional<NamedMemory> found = look(now -> now.open(name));
+        found.ifPresent(memory -> onMemory.accept(opener, memory));
+        return found.flatMap(memory -> opener.types().get().stream()
                 .flatMap(type -> type.recognise(opener.session(), memory, namesAtNodes).stream()).findFirst()
                 .map(description -> new Found(description, 0, 1, memory.lengthBytes(), opener.session().isOfCluster())));
     }

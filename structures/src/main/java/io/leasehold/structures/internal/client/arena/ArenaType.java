@@ -26,8 +26,18 @@ public record ArenaType(String name) implements StructureType {
 
     @Override
     public void destroy(Opener opener, String arena) {
+        ArenaSessions nodes = nodesOf(opener);
+        destroy(opener, nodes, arena, () -> nodes.retry(() -> nodes.all().open(arena)));
+    }
+
+    /// Destroys an arena whose header the caller has just looked up.
+    public static void destroyAt(Opener opener, NamedMemory header) {
+        destroy(opener, nodesOf(opener), header.name(), () -> header);
+    }
+
+    private static void destroy(Opener opener, ArenaSessions nodes, String arena, Supplier<NamedMemory> header) {
         try {
-            NamedStore.destroy(nodesOf(opener), arena, opener.pacing().random());
+            NamedStore.destroy(nodes, arena, header.get(), opener.pacing().random());
         } catch (NoSuchNameException e) {
             if (!freeOrphanedParts(opener, arena)) {
                 throw e;

@@ -40,6 +40,8 @@ public final class NamedStore implements Store<Store.Leasable> {
     private final List<Long> checkpoints = new ArrayList<>();
     private byte[] committed = new byte[0];
     private @Nullable NamedPart reserve;
+    /// What [#lookAhead] has found in the attempt that won the ownership, unless it has failed.
+    private @Nullable List<Listed> foreseen;
 
     private record Listed(int node, String name) {
     }
@@ -52,12 +54,51 @@ public final class NamedStore implements Store<Store.Leasable> {
         if (header.lengthBytes() != Ownership.HEADER_BYTES) {
             throw new IllegalArgumentException("named memory '" + name + "' is no arena");
         }
-        ownership = Ownership.take(nodes, header, random.nextLong());
+        ownership = new Ownership(nodes, header, random.nextLong());
     }
 
     /// Becomes the owner of the arena `name`, and creates it if there is none.
     public static NamedStore open(ArenaSessions nodes, String name, RandomGenerator random) {
-        return new NamedStore(nodes, name, nodes.retry(() -> nodes.all().openOrCreate(name, Ownership.HEADER_BYTES)), random);
+        NamedMemory header = nodes.retry(() -> nodes.all().openOrCreate(name, Ownership.HEADER_BYTES));
+        NamedStore store = new NamedStore(nodes, name, header, random);
+        try {
+            store.ownership.take(store::lookAhead);
+            return store;
+        } catch (RuntimeException e) {
+            store.close();
+            throw e;
+        }
+    }
+
+    /// Does the work of [#load] that harms no other owner, in one attempt.
+    private void lookAhead(long checkpoint) {
+        // A rival that won an earlier attempt may have freed the reserve.
+        freeReserve();
+        foreseen = null;
+        try {
+            foreseen = Overlap.beside(() -> listParts(nodes.all()), () -> {
+                committed = Overlap.beside(() -> checkpoint == 0 ? new byte[0] : peek(checkpoint), this::keepReserve);
+            });
+        } catch (LeaseException e) {
+            LOG.log(System.Logger.Level.DEBUG, "arena '" + name + "' is read again by its owner", e);
+        }
+    }
+
+    private byte[] peek(long checkpoint) {
+        Session at = nodes.at(ownership.node());
+        NamedMemory memory = at.open(partName(checkpoint));
+        return readAll(memory, at.acquireWrite(memory, ArenaSessions.term(at)));
+    }
+
+    /// Reads a checkpoint, and ends the lease. That needs no confirmed ownership, since nobody changes one that is committed.
+    private static byte[] readAll(NamedMemory memory, Lease lease) {
+        try {
+            byte[] bytes = new byte[Math.toIntExact(memory.lengthBytes())];
+            lease.read(0, MemorySegment.ofArray(bytes));
+            return bytes;
+        } finally {
+            lease.relinquishNow();
+        }
     }
 
     /// A cluster and each of its nodes have separate namespaces, so both may have an arena of one name.
@@ -88,13 +129,31 @@ public final class NamedStore implements Store<Store.Leasable> {
     }
 
     /// Frees an arena that nobody has open, even if it is damaged or has lost parts.
-    public static void destroy(ArenaSessions nodes, String name, RandomGenerator random) {
-        NamedStore store = new NamedStore(nodes, name, nodes.retry(() -> nodes.all().open(name)), random);
-        try (store) {
-            store.freeUnused(store.listParts());
-            nodes.retry(store.ownership::verify);
+    static void destroy(ArenaSessions nodes, String name, NamedMemory header, RandomGenerator random) {
+        NamedStore store = new NamedStore(nodes, name, header, random);
+        Optional<List<Listed>> parts = store.ownership.tryFence(store::listParts);
+        if (parts.isPresent() && parts.get().size() <= Overlap.STEPS_MAX) {
+            store.destroy(() -> store.freeAll(parts.get()));
+            return;
+        }
+        // This may take longer than one lease lives.
+        store.ownership.abandon();
+        NamedStore owner = new NamedStore(nodes, name, header, random);
+        try {
+            owner.ownership.take(_ -> { });
+        } catch (LeaseException e) {
+            throw parts.isPresent() ? e.afterPartialEffect() : e;
+        }
+        owner.destroy(() -> owner.freeUnused(owner.listParts()));
+    }
+
+    /// The header goes last, so that a destruction that is interrupted can be repeated.
+    private void destroy(Runnable freeParts) {
+        try (ownership) {
+            freeParts.run();
+            nodes.retry(ownership::verify);
             nodes.all().freeNamed(name);
-            store.ownership.abandon();
+            ownership.abandon();
         } catch (LeaseException e) {
             throw e.afterPartialEffect();
         }
@@ -102,9 +161,10 @@ public final class NamedStore implements Store<Store.Leasable> {
 
     @Override
     public Checkpoint load() {
-        List<Listed> parts = Overlap.beside(this::listParts, () -> {
-            committed = Overlap.beside(this::readCheckpoint, this::keepReserve);
+        List<Listed> parts = foreseen != null ? foreseen : Overlap.beside(this::listParts, () -> {
+            committed = readCheckpoint();
         });
+        foreseen = null;
         Checkpoint state = Checkpoint.EMPTY;
         if (ownership.inherited() != 0) {
             state = Checkpoint.decode(committed);
@@ -127,7 +187,10 @@ public final class NamedStore implements Store<Store.Leasable> {
     }
 
     private List<Listed> listParts() {
-        Session all = nodes.retry(nodes::all);
+        return listParts(nodes.retry(nodes::all));
+    }
+
+    private List<Listed> listParts(Session all) {
         return Overlap.map(all.nodes(), node -> listParts(node, all)).stream().flatMap(List::stream).toList();
     }
 
@@ -145,11 +208,15 @@ public final class NamedStore implements Store<Store.Leasable> {
         if (!parts.isEmpty()) {
             // This comes after the listing, so the list has no part of a later owner.
             nodes.retry(ownership::verify);
-            List<Listed> _ = Overlap.map(parts, part -> {
-                free(part.node(), part.name());
-                return part;
-            });
+            freeAll(parts);
         }
+    }
+
+    private void freeAll(List<Listed> parts) {
+        List<Listed> _ = Overlap.map(parts, part -> {
+            free(part.node(), part.name());
+            return part;
+        });
     }
 
     private void free(int node, String part) {
@@ -304,16 +371,8 @@ public final class NamedStore implements Store<Store.Leasable> {
             }
         }
 
-        /// Reads a checkpoint. That needs no confirmed ownership, since nobody changes one that is committed.
         byte[] readAll() {
-            Lease lease = leaseAt(nodes.at(node()));
-            try {
-                byte[] bytes = new byte[Math.toIntExact(memory.lengthBytes())];
-                lease.read(0, MemorySegment.ofArray(bytes));
-                return bytes;
-            } finally {
-                lease.relinquishNow();
-            }
+            return NamedStore.readAll(memory, leaseAt(nodes.at(node())));
         }
 
         @Override

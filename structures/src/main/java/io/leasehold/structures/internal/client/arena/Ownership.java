@@ -14,12 +14,16 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.Session;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
+import io.leasehold.structures.internal.client.async.Overlap;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +56,7 @@ final class Ownership implements AutoCloseable {
     // Guarded by this. The token was in the header after this lease had been granted.
     private @Nullable Lease held;
 
-    private Ownership(ArenaSessions nodes, NamedMemory header, long token) {
+    Ownership(ArenaSessions nodes, NamedMemory header, long token) {
         this.nodes = nodes;
         this.header = header;
         this.token = token;
@@ -60,19 +64,44 @@ final class Ownership implements AutoCloseable {
 
     /// Becomes the owner as soon as there is no other.
     ///
+    /// @param meanwhile gets the inherited checkpoint's id while each attempt goes on, and throws no [LeaseException]
     /// @throws LeaseConflictException if another opener holds the arena until the timeout
     /// @throws IllegalArgumentException if the memory is no arena
-    static Ownership take(ArenaSessions nodes, NamedMemory header, long token) {
-        Ownership ownership = new Ownership(nodes, header, token);
+    void take(LongConsumer meanwhile) {
+        boolean _ = awaitTurn(() -> {
+            Lease lease = exclude();
+            try {
+                inherited = requireArena(lease).getLong(CHECKPOINT);
+                return Overlap.beside(() -> changeToShared(lease), () -> meanwhile.accept(inherited));
+            } finally {
+                lease.relinquishNow();
+            }
+        });
+    }
+
+    /// Fences the earlier owners, and keeps openers out for one term only. Returns what `listing` has found before any later owner came, or
+    /// nothing if the lease did not last that long.
+    <T> Optional<T> tryFence(Supplier<T> listing) {
+        Lease lease = awaitTurn(this::exclude);
         try {
-            Duration term = nodes.retry(() -> {
-                Duration granted = ownership.writeToken();
-                ownership.renew();
-                return granted;
-            });
-            Duration period = term.dividedBy(RENEWALS_PER_TERM);
-            ownership.renewAfter(period, period);
-            return ownership;
+            T listed = Overlap.beside(listing, () -> requireArena(lease));
+            writeToken(lease);
+            synchronized (this) {
+                held = lease;
+            }
+            return Optional.of(listed);
+        } catch (LeaseException _) {
+            lease.relinquishNow();
+            return Optional.empty();
+        } catch (RuntimeException e) {
+            lease.relinquishNow();
+            throw e;
+        }
+    }
+
+    private <T> T awaitTurn(Supplier<T> attempt) {
+        try {
+            return nodes.retry(attempt);
         } catch (LeaseConflictException e) {
             throw LeaseConflictException.of("arena '" + header.name() + "' is open elsewhere; it has one opener at a time", e);
         }
@@ -85,21 +114,35 @@ final class Ownership implements AutoCloseable {
                 : OptionalLong.empty();
     }
 
-    private Duration writeToken() {
+    private Lease exclude() {
         // An opener that waited in the node's queue would block the owner's next lease, and so oust a live owner.
-        Lease lease = acquire(LeaseMode.EXCLUSIVE, Duration.ZERO);
+        return acquire(LeaseMode.EXCLUSIVE, Duration.ZERO);
+    }
+
+    private ByteBuffer requireArena(Lease lease) {
+        ByteBuffer found = read(lease);
+        if (found.getLong(0) != MAGIC && !found.equals(ByteBuffer.allocate(HEADER_BYTES))) {
+            throw new IllegalArgumentException("named memory '" + header.name() + "' is no arena, or has a newer format");
+        }
+        return found;
+    }
+
+    private void writeToken(Lease lease) {
+        lease.write(0, ByteBuffer.allocate(2 * Long.BYTES).putLong(MAGIC).putLong(token).array());
+    }
+
+    /// The renewals begin here, since what the opener does meanwhile may take longer than a term.
+    private boolean changeToShared(Lease exclusive) {
         try {
-            ByteBuffer found = read(lease);
-            if (found.getLong(0) != MAGIC && !found.equals(ByteBuffer.allocate(HEADER_BYTES))) {
-                throw new IllegalArgumentException("named memory '" + header.name() + "' is no arena, or has a newer format");
-            }
-            inherited = found.getLong(CHECKPOINT);
-            lease.write(0, ByteBuffer.allocate(2 * Long.BYTES).putLong(MAGIC).putLong(token).array());
-            return ArenaSessions.term(nodes.at(node()));
+            writeToken(exclusive);
         } finally {
             // The node sees this before the session's request for the shared lease.
-            lease.relinquishNow();
+            exclusive.relinquishNow();
         }
+        Duration period = ArenaSessions.term(nodes.at(node())).dividedBy(RENEWALS_PER_TERM);
+        renew();
+        renewAfter(period, period);
+        return true;
     }
 
     private Lease acquire(LeaseMode mode, Duration patience) {

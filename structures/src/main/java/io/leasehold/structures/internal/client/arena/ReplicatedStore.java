@@ -32,12 +32,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /// Keeps an arena in a [FencedMapType]. Regions and [Checkpoint]s are *parts* with positive random ids, whose pages or pieces have the keys
 /// `id:u64 number:u32`. The one piece of part 0 is the id of the checkpoint that counts.
 public final class ReplicatedStore implements Store<Store.Memory>, Transfers<Store.Memory> {
     private static final System.Logger LOG = System.getLogger(ReplicatedStore.class.getName());
     private static final long HEADER = 0;
+    private static final int KEYS_PER_SCAN = 512;
 
     private final ArenaSessions nodes;
     private final Share<ObjectStore> object;
@@ -153,18 +156,36 @@ public final class ReplicatedStore implements Store<Store.Memory>, Transfers<Sto
         }
     }
 
+    /// One scan lists a small arena. The ids are random, so even slices of those that remain share the work on a large one.
     private List<Long> listParts() {
-        List<Long> parts = new ArrayList<>();
-        for (long id = partAfter(HEADER); id > HEADER; id = partAfter(id)) {
-            parts.add(id);
+        SortedResult first = scanKeys(HEADER, Long.MAX_VALUE, KEYS_PER_SCAN);
+        List<Long> parts = partsIn(first);
+        if (!first.hasMore()) {
+            return parts;
         }
+        long last = parts.getLast();
+        long width = (Long.MAX_VALUE - last) / Overlap.STEPS_MAX;
+        List<List<Long>> slices = Overlap.map(LongStream.range(0, Overlap.STEPS_MAX).boxed().toList(),
+                slice -> listParts(last + slice * width, slice == Overlap.STEPS_MAX - 1 ? Long.MAX_VALUE : last + (slice + 1) * width));
+        return Stream.concat(parts.stream(), slices.stream().flatMap(List::stream)).toList();
+    }
+
+    private List<Long> listParts(long after, long upTo) {
+        List<Long> parts = new ArrayList<>();
+        SortedResult page;
+        do {
+            page = scanKeys(parts.isEmpty() ? after : parts.getLast(), upTo, KEYS_PER_SCAN);
+            parts.addAll(partsIn(page));
+        } while (page.hasMore());
         return parts;
     }
 
-    /// Returns 0 after the last.
-    private long partAfter(long id) {
-        SortedResult next = nodes.retry(() -> owner.read(new KeyRange(key(id + 1, 0), null), 1, false));
-        return next.entries().isEmpty() ? HEADER : Longs.fromByteArray(next.entries().getFirst().getKey());
+    private SortedResult scanKeys(long after, long upTo, int most) {
+        return nodes.retry(() -> owner.read(new KeyRange(key(after + 1, 0), key(upTo + 1, 0)), most, false));
+    }
+
+    private static List<Long> partsIn(SortedResult keys) {
+        return keys.entries().stream().map(entry -> Longs.fromByteArray(entry.getKey())).distinct().toList();
     }
 
     private void free(long id) {
@@ -230,7 +251,7 @@ public final class ReplicatedStore implements Store<Store.Memory>, Transfers<Sto
         byte[] bytes = state.get().encode();
         if (Arrays.equals(bytes, committed)) {
             // This confirms the ownership.
-            long _ = partAfter(HEADER);
+            SortedResult _ = scanKeys(HEADER, Long.MAX_VALUE, 1);
             return;
         }
         long id = newId();

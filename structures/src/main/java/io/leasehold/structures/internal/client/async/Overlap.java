@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 
 /// Runs independent steps that wait for nodes at the same time, so that they share their round trips. No step outlives the call.
 public final class Overlap {
-    private static final int STEPS_MAX = 16;
+    /// How many steps of [#map] run at one time.
+    public static final int STEPS_MAX = 16;
     private static final Threads.Starter WORKER = Threads.waiter("leasehold-overlap");
 
     private Overlap() {
