@@ -19,9 +19,11 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.client.map.engine to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.replicated to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.cache to io.leasehold.replication;
+    exports io.leasehold.structures.internal.node.holds to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.map to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.work to io.leasehold.replication;
     exports io.leasehold.structures.internal.object to io.leasehold.replication;
+    exports io.leasehold.structures.internal.protocol.holds to io.leasehold.replication;
     exports io.leasehold.structures.internal.protocol.map to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.retry to io.leasehold.replication;

@@ -1,35 +1,26 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
-import io.leasehold.lease.CapacityException;
-import io.leasehold.lease.LeaseConflictException;
-import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
-import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.holds.Hold;
 import io.leasehold.structures.internal.client.lock.ClusterLocks;
-import io.leasehold.structures.internal.client.lock.Hold;
-import io.leasehold.structures.internal.client.lock.JointHold;
-import io.leasehold.structures.internal.client.lock.LeasedLockHold;
 import io.leasehold.structures.internal.client.lock.LockAcquisition;
 import io.leasehold.structures.internal.client.lock.LockType;
 import io.leasehold.structures.internal.client.lock.ThreadTurn;
-import io.leasehold.structures.internal.client.lock.WaitLimit;
+import io.leasehold.structures.internal.client.lock.VolatileAcquisition;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.FailOver;
-import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.structures.internal.retry.TimedCalls;
 import java.lang.ref.Reference;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -37,8 +28,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A reentrant lock that processes share by its name. Its holder has an exclusive lease, which the client renews for as long as it holds
@@ -83,6 +72,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
     private final ThreadTurn local = new ThreadTurn(this::noteAbandoned, this::isInUse);
     private final TimedCalls calls;
     private volatile @Nullable Hold hold;
+    private volatile @Nullable Contender contending;
     /// Keeps what the session has learned of a durable cluster between acquisitions.
     private volatile Optional<ClusterLocks> cluster = Optional.empty();
     private volatile boolean isClosed;
@@ -177,11 +167,15 @@ public final class RemoteLock implements Lock, RemoteStructure {
         // Without a time or an interrupt to heed, only the handle's timeout ends the wait for a node.
         TimedCalls.Call call = calls.begin(isInterruptible ? timeoutNanos : Long.MAX_VALUE, isCancelled);
         Contender contender = new Contender(call, timeoutNanos);
+        contending = contender;
+        boolean isAcquired = false;
         try {
             do {
                 Optional<? extends Hold> begun = isInterruptible || opener.session().isDurable() ? contender.attemptOnWorker()
-                        : attemptVolatile(contender.left(), () -> false);
+                        : contender.unreplicated.attempt(contender.left(), () -> false);
                 if (begun.isPresent()) {
+                    isAcquired = true;
+                    contending = null;
                     adopt(begun.get());
                     return true;
                 }
@@ -189,6 +183,11 @@ public final class RemoteLock implements Lock, RemoteStructure {
         } catch (NodeUnavailableException e) {
             if (!isCancelled.getAsBoolean() && !call.hasEndedInFailOver()) {
                 throw e;
+            }
+        } finally {
+            if (!isAcquired) {
+                contending = null;
+                contender.abandon();
             }
         }
         requireOpen();
@@ -200,8 +199,11 @@ public final class RemoteLock implements Lock, RemoteStructure {
         private final long startNanos = clock.getAsLong();
         private final TimedCalls.Call call;
         private final long timeoutNanos;
+        private final VolatileAcquisition unreplicated =
+                new VolatileAcquisition(opener, name, outageLimit, wallClock, RemoteLock.this::requireOpen);
         private boolean isFirst = true;
-        private @Nullable LockAcquisition durable;
+        private volatile @Nullable LockAcquisition durable;
+        private volatile boolean isAbandoned;
 
         Contender(TimedCalls.Call call, long timeoutNanos) {
             this.call = call;
@@ -223,116 +225,31 @@ public final class RemoteLock implements Lock, RemoteStructure {
             if (durable == null) {
                 cluster = ClusterLocks.of(opener);
                 durable = cluster.map(locks -> new LockAcquisition(locks, name, outageLimit, opener.pacing(),
-                        left -> attemptUnreplicated(opener, left, Stake::isLeft))).orElse(null);
+                        left -> unreplicated.attemptByLeases(left, Stake::isLeft))).orElse(null);
             }
-            return durable != null ? durable.attempt(left()) : attemptVolatile(left(), Stake::isLeft);
+            LockAcquisition replicated = durable;
+            if (isAbandoned) {
+                return Optional.empty();
+            }
+            return replicated != null ? replicated.attempt(left()) : unreplicated.attempt(left(), Stake::isLeft);
         }
 
-        /// Spares a free lock the worker, if one request to a connected node is all that it takes.
         private @Nullable Begun<Optional<? extends Hold>> beginIfFree() {
-            Session own = isFirst ? opener.peekSession() : null;
+            boolean mayBegin = isFirst;
             isFirst = false;
-            boolean mustBeAlone = opener.joinsCluster();
-            if (own == null || own.isDurable() || own.isOfCluster() || !own.isReady(mustBeAlone)) {
-                return null;
-            }
-            try {
-                LeasedLockHold begun = LeasedLockHold.beginIfFree(own.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name,
-                        call.graceNanos(), wallClock).orElse(null);
-                if (begun == null) {
-                    return null;
-                }
-                if (!mustBeAlone || (begun.hasFoundNodeAlone() && own.isReady(true))) {
-                    return Begun.done(Optional.of(begun));
-                }
-                Supplier<@Nullable Optional<? extends Hold>> kept = () -> keepIfAlone(begun, Stake::isLeft) ? Optional.of(begun) : null;
-                return new Begun<>(false, false, kept);
-            } catch (LeaseException _) {
-                // The full attempt knows which failures pass.
-                return null;
-            }
+            return mayBegin ? unreplicated.beginIfFree(call.graceNanos()) : null;
+        }
+
+        /// Gives up the place in line, and a hold that an attempt has begun or will begin. It waits only briefly for the node.
+        void abandon() {
+            isAbandoned = true;
+            unreplicated.abandon();
+            Optional.ofNullable(durable).ifPresent(LockAcquisition::abandon);
         }
     }
 
     private void requireOpen() {
         Preconditions.checkState(!isClosed, "the %s of lock '%s' is closed", isShared ? "client" : "handle", name);
-    }
-
-    private Optional<? extends Hold> attemptVolatile(Duration timeout, BooleanSupplier isCancelled) {
-        Session own = opener.session();
-        if (own.isOfCluster()) {
-            return attemptInCluster(opener, own.roster().nodesWithOwnLocks(), timeout, isCancelled);
-        }
-        if (!opener.joinsCluster()) {
-            return attemptUnreplicated(opener, timeout, isCancelled);
-        }
-        if (!persistently(isCancelled, () -> Optional.of(own.hadPeers())).orElse(false)) {
-            Optional<LeasedLockHold> alone = attemptUnreplicated(opener, timeout, isCancelled);
-            if (alone.isEmpty() || keepIfAlone(alone.get(), isCancelled)) {
-                return alone;
-            }
-        }
-        return isCancelled.getAsBoolean() ? Optional.empty() : opener.cluster().flatMap(all -> attemptInCluster(all,
-                Stream.concat(own.nodes().stream(), all.session().roster().nodesWithOwnLocks().stream())
-                        .filter(node -> !all.session().roster().hasLeft(node)).distinct().sorted().toList(), timeout, isCancelled));
-    }
-
-    /// Keeps the hold only if the node knows of no cluster. The check follows the acquisition, so that a client that later tells the node
-    /// of a cluster learns of the hold.
-    private boolean keepIfAlone(LeasedLockHold begun, BooleanSupplier isCancelled) {
-        boolean isAlone = false;
-        try {
-            Session own = opener.session();
-            isAlone = persistently(isCancelled, () -> Optional.of(!(begun.hasFoundNodeAlone() ? own.hadPeers() : own.hasPeers())))
-                    .orElse(false);
-            return isAlone;
-        } finally {
-            if (!isAlone) {
-                begun.end();
-            }
-        }
-    }
-
-    /// Takes the own locks of `nodes`, in that order, and then the cluster's.
-    private Optional<? extends Hold> attemptInCluster(Opener all, List<Integer> nodes, Duration timeout, BooleanSupplier isCancelled) {
-        if (nodes.isEmpty()) {
-            return attemptUnreplicated(all, timeout, isCancelled);
-        }
-        Supplier<Optional<? extends Hold>> rest = () -> attemptInCluster(all, nodes.subList(1, nodes.size()), timeout, isCancelled);
-        if (!opener.session().isOfCluster() && opener.session().nodes().contains(nodes.getFirst())) {
-            return attemptUnreplicated(opener, timeout, isCancelled).flatMap(atNode -> JointHold.begin(atNode, true, rest));
-        }
-        Optional<Optional<LeasedLockHold>> response = persistently(isCancelled, () -> {
-            try {
-                return Optional.of(begin(all.session().successor(Duration.ZERO).on(nodes.getFirst()), timeout));
-            } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
-                // The cluster's lock must not depend on each node being up and having room.
-                return Optional.empty();
-            }
-        });
-        return response.isEmpty() ? rest.get() : response.get().flatMap(atNode -> JointHold.begin(atNode, false, rest));
-    }
-
-    private Optional<LeasedLockHold> attemptUnreplicated(Opener home, Duration timeout, BooleanSupplier isCancelled) {
-        Session session = home.session();
-        return persistently(isCancelled, () -> begin(session, timeout));
-    }
-
-    private Optional<LeasedLockHold> begin(Session session, Duration timeout) {
-        return WaitLimit.of(opener.session()).attempt(timeout,
-                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock,
-                        opener.pacing()));
-    }
-
-    /// Asks until the node has answered once.
-    private <T> Optional<T> persistently(BooleanSupplier isCancelled, Supplier<Optional<T>> step) {
-        // Whatever was granted in doubt ends by itself, so the lock is not acquired.
-        Retry.Policy policy = (failure, deadline) -> failure instanceof OutcomeUnknownException
-                || failure instanceof LeaseConflictException || Retry.AT_MOST_ONCE.retries(failure, deadline);
-        return new Retry("acquiring " + this, outageLimit, opener.pacing()).run(policy, () -> {
-            requireOpen();
-            return isCancelled.getAsBoolean() ? Optional.empty() : step.get();
-        });
     }
 
     @SuppressWarnings("ReachabilityFenceUsage") // The waiting action is what keeps the handle reachable.
@@ -370,6 +287,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
     /// Ends the hold and the waits, which the end of the session does not do if that outlives the client.
     void end() {
         isClosed = true;
+        Optional.ofNullable(contending).ifPresent(Contender::abandon);
         Hold current = hold;
         if (current != null) {
             current.lose();

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.lock;
 
+import io.leasehold.structures.internal.client.holds.Hold;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

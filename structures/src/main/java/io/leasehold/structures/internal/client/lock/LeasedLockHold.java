@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// The first cell holds the latest token, and the mark that lets the node free the lock when it is unused.
 ///
 /// The node itself takes a lock that nobody holds or awaits, in one round trip.
-public final class LeasedLockHold implements Hold {
+public final class LeasedLockHold implements NodeHold {
     /// The session extends a lease by this at half-life, so a client that falls silent keeps the lock for 1.5 s to 6 s.
     private static final Duration TERM = Duration.ofSeconds(3);
     private static final Duration LIFE = Duration.ofSeconds(60);
@@ -179,7 +179,7 @@ public final class LeasedLockHold implements Hold {
         return hold;
     }
 
-    /// Whether the node has said that it knew of no cluster when the hold began.
+    @Override
     public boolean hasFoundNodeAlone() {
         return hasFoundNodeAlone;
     }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.lock;
 
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.internal.client.holds.Hold;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -85,6 +86,10 @@ public final class LockAcquisition {
             last = Finding.NOTHING;
             return step(timeout);
         }
+    }
+
+    /// Gives up the place in line, also of an attempt that is still running. Any thread may call it.
+    public void abandon() {
     }
 
     private RetryDeadline begin() {

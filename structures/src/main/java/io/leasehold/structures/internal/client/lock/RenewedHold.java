@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.async.HoldTimer;
+import io.leasehold.structures.internal.client.holds.Hold;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.lock;
+package io.leasehold.structures.internal.client.holds;
 
 import java.util.concurrent.CompletableFuture;
 

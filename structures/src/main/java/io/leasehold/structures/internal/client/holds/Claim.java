@@ -1,0 +1,300 @@
+package io.leasehold.structures.internal.client.holds;
+
+import com.google.common.base.Preconditions;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.rdma.internal.shared.Notice;
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps a place in line through the attempts of one acquisition, and then the hold. Thread-safe, but one thread at a time makes attempts.
+///
+/// It lasts for one term from the start of the last request that the arbiter has confirmed it by, on the client's own clock. Until an
+/// attempt has handed it out, it has nothing to lose, and only asks again.
+public final class Claim implements Hold {
+    /// A waiter looks for an interrupt so often.
+    private static final long SLICE_NANOS = 250_000_000;
+    /// An `unlock` does not wait for an unreachable arbiter through all of a long term.
+    private static final long RELEASE_NANOS_MAX = 4_500_000_000L;
+
+    private final HoldClient client;
+    private final String name;
+    private final Notice lost = new Notice("leasehold-lock-lost");
+    private final Semaphore news = new Semaphore(0);
+    private final CountDownLatch released = new CountDownLatch(1);
+    // The client's lock guards the rest.
+    private State state = State.UNKNOWN;
+    /// 0 while the arbiter has nothing of it.
+    private long ticket;
+    private long place;
+    private long token;
+    /// It may overtake the response that names its place.
+    private HoldResponse.@Nullable Grant grant;
+    private long confirmedNanos;
+    private long termNanos;
+    private int confirmations;
+
+    private enum State { UNKNOWN, CONFIRMED, HANDED_OUT, OVER }
+
+    Claim(HoldClient client, String name) {
+        this.client = client;
+        this.name = name;
+    }
+
+    private <T> T locked(Supplier<T> step) {
+        client.lock.lock();
+        try {
+            return step.get();
+        } finally {
+            client.lock.unlock();
+        }
+    }
+
+    /// Returns whether the hold has begun, after up to `timeout` and a short time at most. With a positive timeout the claim stays in line,
+    /// also after a failure, until it is [abandoned][#abandon].
+    ///
+    /// @param deadline of the wait for the arbiter
+    public boolean attempt(Duration timeout, RetryDeadline deadline) {
+        long endNanos = client.nanos() + Math.min(SLICE_NANOS, TimeUnit.NANOSECONDS.convert(timeout));
+        while (true) {
+            news.drainPermits();
+            if (locked(this::tryHandOut)) {
+                return true;
+            }
+            Optional<HoldRequest.Acquire> request = locked(() -> requestIfUnknown(timeout.isPositive()));
+            if (request.isPresent() ? !ask(request.get(), deadline) : locked(() -> state == State.OVER) || !awaitNews(endNanos)) {
+                return false;
+            }
+        }
+    }
+
+    private Optional<HoldRequest.Acquire> requestIfUnknown(boolean waits) {
+        if (state != State.UNKNOWN) {
+            return Optional.empty();
+        }
+        Preconditions.checkArgument(LockRequest.isName(name), "the name of a lock must have 1 to %s bytes", LockRequest.NAME_BYTES_MAX);
+        ticket = ticket != 0 ? ticket : client.enter(this);
+        return Optional.of(new HoldRequest.Acquire(client.id, ticket, name, 1, client.termMillis, waits));
+    }
+
+    /// A hold whose grant has left too little of its term is confirmed once more first.
+    private boolean tryHandOut() {
+        if (state == State.CONFIRMED && remainingNanos() < (token != 0 ? termNanos * 2 / 3 : 1)) {
+            state = State.UNKNOWN;
+        }
+        if (state == State.CONFIRMED && token != 0) {
+            state = State.HANDED_OUT;
+        }
+        return state == State.HANDED_OUT;
+    }
+
+    private boolean awaitNews(long endNanos) {
+        client.watch();
+        return Uninterruptibles.tryAcquireUninterruptibly(news, endNanos - client.nanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /// Returns whether the arbiter has the claim.
+    private boolean ask(HoldRequest.Acquire request, RetryDeadline deadline) {
+        long sentNanos = client.nanos();
+        HoldResponse response = client.arbiter.ask(request, deadline);
+        boolean isClaimed = locked(() -> note(response, sentNanos));
+        if (response instanceof HoldResponse.Full) {
+            throw CapacityException.of(deadline.what() + ": there are as many holders and waiters as there can be, or the principal has"
+                    + " as many as its quota of leases; release some");
+        }
+        if (isClaimed && deadline.isOver() && locked(() -> remainingNanos() < termNanos * 2 / 3)) {
+            throw deadline.unavailable("each response came too late to rely on", null);
+        }
+        return isClaimed;
+    }
+
+    private boolean note(HoldResponse response, long sentNanos) {
+        if (state == State.OVER) {
+            // The release may have overtaken the request.
+            releaseSoon();
+            return false;
+        }
+        switch (response) {
+            case HoldResponse.Held held -> confirm(0, held.token(), held.termMillis(), sentNanos);
+            case HoldResponse.Queued queued -> {
+                client.notePlace(queued.place());
+                long granted = grant != null && grant.place() == queued.place() ? grant.token() : 0;
+                confirm(queued.place(), granted, queued.termMillis(), sentNanos);
+            }
+            default -> {
+                Preconditions.checkState(response instanceof HoldResponse.Taken || response instanceof HoldResponse.Full, response);
+                client.leave(ticket);
+                ticket = 0;
+                confirmations = confirmations == 0 ? 0 : confirmations + 1;
+            }
+        }
+        return ticket != 0;
+    }
+
+    private void confirm(long nowPlace, long nowToken, int termMillis, long sentNanos) {
+        state = State.CONFIRMED;
+        place = nowPlace;
+        token = nowToken;
+        termNanos = TimeUnit.MILLISECONDS.toNanos(termMillis);
+        confirmedNanos = sentNanos;
+        confirmations++;
+    }
+
+    private long remainingNanos() {
+        return termNanos - (client.nanos() - confirmedNanos);
+    }
+
+    // The caller of the next seven methods has the client's lock.
+
+    HoldRequest.Kept kept() {
+        return new HoldRequest.Kept(ticket, token);
+    }
+
+    /// Changes with each response to the claim's own requests, which a renewal from before must not overrule.
+    int confirmations() {
+        return confirmations;
+    }
+
+    boolean isInLine() {
+        return state == State.CONFIRMED && token == 0;
+    }
+
+    /// Has the next attempt ask how the claim stands.
+    void doubt() {
+        state = State.UNKNOWN;
+    }
+
+    void noteGrant(HoldResponse.Grant heard) {
+        grant = grant != null && grant.place() > heard.place() ? grant : heard;
+        if (isInLine() && heard.place() == place) {
+            token = heard.token();
+            news.release();
+        }
+    }
+
+    /// Draws the consequence if the term is over, and otherwise returns how long it lasts.
+    long checkTime() {
+        long leftNanos = state == State.CONFIRMED || state == State.HANDED_OUT ? remainingNanos() : Long.MAX_VALUE;
+        if (leftNanos <= 0) {
+            lapse();
+        }
+        return leftNanos > 0 ? leftNanos : Long.MAX_VALUE;
+    }
+
+    void noteRenewal(boolean isPresent, long sentNanos) {
+        long _ = checkTime();
+        if (!isPresent) {
+            lapse();
+        } else if (sentNanos - confirmedNanos > 0) {
+            confirmedNanos = sentNanos;
+        }
+    }
+
+    private void lapse() {
+        if (state == State.CONFIRMED) {
+            doubt();
+            news.release();
+        } else if (state == State.HANDED_OUT) {
+            boolean _ = giveUp();
+        }
+    }
+
+    /// Ends it with a release in the background, and returns whether the arbiter may have had it.
+    private boolean giveUp() {
+        if (state != State.OVER) {
+            if (state == State.HANDED_OUT) {
+                lost.give();
+            }
+            finish();
+            releaseSoon();
+        }
+        return ticket != 0;
+    }
+
+    private void finish() {
+        state = State.OVER;
+        client.leave(ticket);
+        news.release();
+    }
+
+    private void releaseSoon() {
+        if (ticket != 0) {
+            long timeoutNanos = Math.max(SLICE_NANOS, confirmations == 0 ? 0 : remainingNanos());
+            HoldRequest.Release request = new HoldRequest.Release(client.id, ticket);
+            client.workers.start("leasehold-lock-release", () -> release(request, timeoutNanos));
+        }
+    }
+
+    private void release(HoldRequest.Release request, long timeoutNanos) {
+        try {
+            HoldResponse _ = client.arbiter.ask(request, client.deadline(Math.min(timeoutNanos, RELEASE_NANOS_MAX)));
+        } catch (LeaseException | IllegalStateException _) {
+            // The claim ends with the next renewal, or with the term.
+        } finally {
+            released.countDown();
+        }
+    }
+
+    /// Ends an acquisition that has not taken the hold. It waits briefly for the arbiter, since the client may be about to close.
+    public void abandon() {
+        if (locked(this::giveUp)) {
+            boolean _ = Uninterruptibles.awaitUninterruptibly(released, SLICE_NANOS / 2, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    @Override
+    public long token() {
+        return locked(() -> token);
+    }
+
+    @Override
+    public boolean isKept() {
+        return locked(this::isInTime);
+    }
+
+    private boolean isInTime() {
+        long _ = checkTime();
+        return state == State.HANDED_OUT;
+    }
+
+    @Override
+    public CompletableFuture<Void> whenLost() {
+        return lost.newFuture();
+    }
+
+    @Override
+    public void lose() {
+        if (locked(this::giveUp)) {
+            // A client that closes is about to end the session by which the lock is released.
+            Uninterruptibles.awaitUninterruptibly(released);
+        }
+    }
+
+    @Override
+    public boolean end() {
+        long leftNanos = locked(() -> {
+            if (!isInTime()) {
+                return 0L;
+            }
+            finish();
+            return Math.max(1, remainingNanos());
+        });
+        if (leftNanos == 0) {
+            lose();
+            return false;
+        }
+        release(new HoldRequest.Release(client.id, locked(() -> ticket)), leftNanos);
+        return true;
+    }
+}

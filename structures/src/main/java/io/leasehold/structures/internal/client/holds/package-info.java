@@ -1,0 +1,2 @@
+/// A client's holds and places in line.
+package io.leasehold.structures.internal.client.holds;
