@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps a client's [claims][Claim] at one arbiter, with one renewal for all and one parked request for those in line. Without claims it
+/// Keeps a client's [claims][HoldClaim] at one arbiter, with one renewal for all and one parked request for those in line. Without claims it
 /// has no timer. Thread-safe.
 public final class HoldClient {
     private static final int RENEWALS_PER_TERM = 6;
@@ -42,7 +42,7 @@ public final class HoldClient {
     final Workers workers = Workers.overflowing(Threads.WORKERS_MAX, true);
     /// Guards what follows, and the state of all claims.
     final MountedLock lock = new MountedLock();
-    private final Map<Long, Claim> claims = new HashMap<>();
+    private final Map<Long, HoldClaim> claims = new HashMap<>();
     private long lastTicket;
     /// The number of the last grant that it has heard of.
     private long heard;
@@ -51,7 +51,7 @@ public final class HoldClient {
     private boolean isWatching;
 
     /// What a renewal has listed of a claim.
-    private record Listed(Claim claim, HoldRequest.Kept kept, int confirmations) {
+    private record Listed(HoldClaim claim, HoldRequest.Kept kept, int confirmations) {
     }
 
     /// @param termMillis that it asks for; the arbiter may grant another
@@ -63,8 +63,8 @@ public final class HoldClient {
     }
 
     /// Prepares a claim on the lock `name`, without a request.
-    public Claim claim(String name) {
-        return new Claim(this, name);
+    public HoldClaim claim(String name) {
+        return new HoldClaim(this, name);
     }
 
     long nanos() {
@@ -76,7 +76,7 @@ public final class HoldClient {
     }
 
     /// Draws a ticket, which renewals list from now on. The caller has the lock, as for the next two methods.
-    long enter(Claim claim) {
+    long enter(HoldClaim claim) {
         claims.put(++lastTicket, claim);
         if (!isTicking) {
             tickAfter(periodNanos());
@@ -107,7 +107,7 @@ public final class HoldClient {
         lock.lock();
         try {
             long nextNanos = periodNanos();
-            for (Claim claim : List.copyOf(claims.values())) {
+            for (HoldClaim claim : List.copyOf(claims.values())) {
                 nextNanos = Math.min(nextNanos, claim.checkTime());
             }
             isTicking = false;
@@ -169,7 +169,7 @@ public final class HoldClient {
         HoldRequest.Watch request;
         lock.lock();
         try {
-            if (isWatching || claims.values().stream().noneMatch(Claim::isInLine)) {
+            if (isWatching || claims.values().stream().noneMatch(HoldClaim::isInLine)) {
                 return;
             }
             isWatching = true;
@@ -195,9 +195,9 @@ public final class HoldClient {
                     heard = Math.max(heard, grant.number());
                     Optional.ofNullable(claims.get(grant.ticket())).ifPresent(claim -> claim.noteGrant(grant));
                 }
-                goesOn = claims.values().stream().anyMatch(Claim::isInLine);
+                goesOn = claims.values().stream().anyMatch(HoldClaim::isInLine);
             } else {
-                claims.values().stream().filter(Claim::isInLine).forEach(Claim::doubt);
+                claims.values().stream().filter(HoldClaim::isInLine).forEach(HoldClaim::doubt);
             }
         } finally {
             lock.unlock();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It lasts for one term from the start of the last request that the arbiter has confirmed it by, on the client's own clock. Until an
 /// attempt has handed it out, it has nothing to lose, and only asks again.
-public final class Claim implements Hold {
+public final class HoldClaim implements Hold {
     /// A waiter looks for an interrupt so often.
     private static final long SLICE_NANOS = 250_000_000;
     /// An `unlock` does not wait for an unreachable arbiter through all of a long term.
@@ -47,7 +47,7 @@ public final class Claim implements Hold {
 
     private enum State { UNKNOWN, CONFIRMED, HANDED_OUT, OVER }
 
-    Claim(HoldClient client, String name) {
+    HoldClaim(HoldClient client, String name) {
         this.client = client;
         this.name = name;
     }
