@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps a client's [claims][HoldClaim] at one arbiter, with one renewal for all and one parked request for those in line. Without claims it
-/// has no timer. Thread-safe.
+/// Keeps a client's [claims][HoldClaim] at one arbiter, with one renewal for all and one parked request for those in line. Without claims
+/// it has no timer. Thread-safe.
 public final class HoldClient {
     private static final int RENEWALS_PER_TERM = 6;
     /// A holder with a long term hears as soon as any other that its hold was taken away.
