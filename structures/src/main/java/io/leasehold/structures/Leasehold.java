@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.base.Preconditions;
 import com.google.common.base.Suppliers;
 import com.google.common.collect.MapMaker;
 import io.leasehold.lease.AccessPolicy;
@@ -36,11 +37,13 @@ import io.leasehold.structures.internal.object.PriorityQueueType;
 import io.leasehold.structures.internal.object.SortedMapType;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -427,6 +430,7 @@ public final class Leasehold implements AutoCloseable {
         private @Nullable String token;
         private @Nullable ConnectionListener listener;
         private boolean isLazy;
+        private int holdTermMillis = LockRequest.TERM_MILLIS;
 
         private Builder() {
         }
@@ -489,7 +493,7 @@ public final class Leasehold implements AutoCloseable {
                 if (!isLazy) {
                     Session _ = connection.get();
                 }
-                return new Leasehold(openerOf(connection).joiningCluster(), () -> {
+                return new Leasehold(openerOf(connection).withHoldTerm(holdTermMillis).joiningCluster(), () -> {
                     connection.close();
                     closeNode.run();
                 });
@@ -525,6 +529,18 @@ public final class Leasehold implements AutoCloseable {
         /// Reports the state of each node's connection. The client then stays connected to all nodes, also while it is idle.
         public Builder listener(ConnectionListener connectionListener) {
             listener = Objects.requireNonNull(connectionListener, "listener");
+            return this;
+        }
+
+        /// Sets how long the client's locks last without a renewal, 4.5 s by default. With a longer term a holder outlasts longer pauses,
+        /// and others wait longer for the locks of a client that has died. A node grants at most its `--max-term`, and a node of 0.5.0 or
+        /// earlier ignores the setting.
+        ///
+        /// @throws IllegalArgumentException unless the term is between 4.5 s and a day
+        public Builder holdTerm(Duration term) {
+            Preconditions.checkArgument(term.compareTo(Duration.ofMillis(LockRequest.TERM_MILLIS)) >= 0
+                    && term.compareTo(Duration.ofDays(1)) <= 0, "the term of holds must be between 4.5 s and a day, and is %s", term);
+            holdTermMillis = (int) term.toMillis();
             return this;
         }
 

@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.client.handle.Connection;
 import io.leasehold.structures.internal.client.handle.RecentHeaps;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -33,8 +34,9 @@ import org.jspecify.annotations.Nullable;
 /// @param joinsCluster whether a session with one member of a cluster leads to that cluster's names too
 /// @param creates whether opening a name that is free makes the structure
 /// @param referrer the opener that has found a name among those of this one's node, and decides anew when the structure is gone
+/// @param holdTermMillis the term that the client asks for its locks
 public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types, Share.Table shares,
-        Acquaintance acquaintance, boolean joinsCluster, boolean creates, @Nullable Opener referrer) {
+        Acquaintance acquaintance, boolean joinsCluster, boolean creates, @Nullable Opener referrer, int holdTermMillis) {
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
@@ -47,15 +49,21 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
     }
 
     public Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types) {
-        this(connection, pacing, types, new Share.Table(new RecentHeaps()), new Acquaintance(connection, pacing), false, true, null);
+        this(connection, pacing, types, new Share.Table(new RecentHeaps()), new Acquaintance(connection, pacing), false, true, null,
+                LockRequest.TERM_MILLIS);
+    }
+
+    public Opener withHoldTerm(int millis) {
+        return new Opener(connection, pacing, types, shares, acquaintance, joinsCluster, creates, referrer, millis);
     }
 
     public Opener joiningCluster() {
-        return new Opener(connection, pacing, types, shares, acquaintance, true, creates, null);
+        return new Opener(connection, pacing, types, shares, acquaintance, true, creates, null, holdTermMillis);
     }
 
     public Opener existingOnly() {
-        return new Opener(connection, pacing, types, new Share.Table(shares.recent()), acquaintance, joinsCluster, false, null);
+        return new Opener(connection, pacing, types, new Share.Table(shares.recent()), acquaintance, joinsCluster, false, null,
+                holdTermMillis);
     }
 
     boolean mayJoin() {
@@ -73,7 +81,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
             return Optional.empty();
         }
         Session all = session().cluster();
-        return Optional.of(new Opener(() -> all, pacing, types, shares, acquaintance, false, creates, null));
+        return Optional.of(new Opener(() -> all, pacing, types, shares, acquaintance, false, creates, null, holdTermMillis));
     }
 
     /// The way to an unreplicated name, which is either the cluster's or one node's.
@@ -88,7 +96,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     /// The way to a node's own names.
     Opener referTo(Session node) {
-        return new Opener(() -> node, pacing, types, shares, acquaintance, false, creates, this);
+        return new Opener(() -> node, pacing, types, shares, acquaintance, false, creates, this, holdTermMillis);
     }
 
     public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
