@@ -9,10 +9,11 @@ import java.util.concurrent.CompletableFuture;
 public interface Arbiter {
     /// Sends a request until it has a response, across reconnects and changes of leader.
     ///
-    /// @throws io.leasehold.lease.LeaseException at the deadline at the latest. If that is not retryable, the client gives up what it has
-    ///         asked about.
+    /// @throws io.leasehold.lease.LeaseException at the deadline at the latest. If a renewal meets a denial, a restarted node or an
+    ///         [IllegalStateException], the client gives up its holds.
     HoldResponse ask(HoldRequest request, RetryDeadline deadline);
 
-    /// Parks a request once, without blocking. The future ends within a few seconds of the request's time.
+    /// Parks a request once, without blocking. The future ends within a few seconds of the request's time, and before that time only
+    /// with a grant or a failure.
     CompletableFuture<HoldResponse> watch(HoldRequest.Watch request);
 }

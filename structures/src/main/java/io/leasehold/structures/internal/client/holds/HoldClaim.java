@@ -10,13 +10,13 @@ import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Keeps a place in line through the attempts of one acquisition, and then the hold. Thread-safe, but one thread at a time makes attempts.
 ///
@@ -39,8 +39,8 @@ public final class HoldClaim implements Hold {
     private long ticket;
     private long place;
     private long token;
-    /// It may overtake the response that names its place.
-    private HoldResponse.@Nullable Grant grant;
+    /// No grant up to this number is its own.
+    private long heard;
     private long confirmedNanos;
     private long termNanos;
     private int confirmations;
@@ -73,7 +73,11 @@ public final class HoldClaim implements Hold {
                 return true;
             }
             Optional<HoldRequest.Acquire> request = locked(() -> requestIfUnknown(timeout.isPositive()));
-            if (request.isPresent() ? !ask(request.get(), deadline) : locked(() -> state == State.OVER) || !awaitNews(endNanos)) {
+            if (request.isPresent() && ask(request.get(), deadline)) {
+                continue;
+            }
+            // A caller that is refused a place in line would ask again at once.
+            if (locked(() -> state == State.OVER) || (request.isPresent() && !timeout.isPositive()) || !awaitNews(endNanos)) {
                 return false;
             }
         }
@@ -127,16 +131,12 @@ public final class HoldClaim implements Hold {
         }
         switch (response) {
             case HoldResponse.Held held -> confirm(0, held.token(), held.termMillis(), sentNanos);
-            case HoldResponse.Queued queued -> {
-                client.notePlace(queued.place());
-                long granted = grant != null && grant.place() == queued.place() ? grant.token() : 0;
-                confirm(queued.place(), granted, queued.termMillis(), sentNanos);
-            }
+            case HoldResponse.Queued queued -> confirm(queued.place(), 0, queued.termMillis(), sentNanos);
             default -> {
                 Preconditions.checkState(response instanceof HoldResponse.Taken || response instanceof HoldResponse.Full, response);
                 client.leave(ticket);
                 ticket = 0;
-                confirmations = confirmations == 0 ? 0 : confirmations + 1;
+                token = 0;
             }
         }
         return ticket != 0;
@@ -145,23 +145,25 @@ public final class HoldClaim implements Hold {
     private void confirm(long nowPlace, long nowToken, int termMillis, long sentNanos) {
         state = State.CONFIRMED;
         place = nowPlace;
+        heard = nowPlace;
         token = nowToken;
         termNanos = TimeUnit.MILLISECONDS.toNanos(termMillis);
         confirmedNanos = sentNanos;
         confirmations++;
+        client.noteAcquire();
     }
 
     private long remainingNanos() {
         return termNanos - (client.nanos() - confirmedNanos);
     }
 
-    // The caller of the next seven methods has the client's lock.
+    // The caller of the next eight methods has the client's lock.
 
     HoldRequest.Kept kept() {
         return new HoldRequest.Kept(ticket, token);
     }
 
-    /// Changes with each response to the claim's own requests, which a renewal from before must not overrule.
+    /// Changes with each response to the claim's own requests, which a renewal or a watch from before must not overrule.
     int confirmations() {
         return confirmations;
     }
@@ -175,11 +177,23 @@ public final class HoldClaim implements Hold {
         state = State.UNKNOWN;
     }
 
-    void noteGrant(HoldResponse.Grant heard) {
-        grant = grant != null && grant.place() > heard.place() ? grant : heard;
-        if (isInLine() && heard.place() == place) {
-            token = heard.token();
-            news.release();
+    long heard() {
+        return heard;
+    }
+
+    /// Takes in the response to a watch that was sent while it stood in line as it does now.
+    void noteGrants(List<HoldResponse.Grant> grants) {
+        for (HoldResponse.Grant grant : grants) {
+            heard = Math.max(heard, grant.number());
+            if (grant.ticket() == ticket) {
+                if (grant.place() == place) {
+                    token = grant.token();
+                } else {
+                    // A repeated request has replaced the claim.
+                    doubt();
+                }
+                news.release();
+            }
         }
     }
 
@@ -232,7 +246,7 @@ public final class HoldClaim implements Hold {
         if (ticket != 0) {
             long timeoutNanos = Math.max(SLICE_NANOS, confirmations == 0 ? 0 : remainingNanos());
             HoldRequest.Release request = new HoldRequest.Release(client.id, ticket);
-            client.workers.start("leasehold-lock-release", () -> release(request, timeoutNanos));
+            client.background.start("leasehold-lock-release", () -> release(request, timeoutNanos));
         }
     }
 
@@ -288,7 +302,7 @@ public final class HoldClaim implements Hold {
                 return 0L;
             }
             finish();
-            return Math.max(1, remainingNanos());
+            return Math.max(SLICE_NANOS, remainingNanos());
         });
         if (leftNanos == 0) {
             lose();

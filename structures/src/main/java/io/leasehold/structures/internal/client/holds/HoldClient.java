@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -38,28 +37,63 @@ public final class HoldClient {
     final Arbiter arbiter;
     final int termMillis;
     final Pacing pacing;
-    /// Each arbiter has its own, so that an unresponsive one cannot delay the renewals at another.
-    final Workers workers = Workers.overflowing(Threads.WORKERS_MAX, true);
+    final Background background;
     /// Guards what follows, and the state of all claims.
     final MountedLock lock = new MountedLock();
     private final Map<Long, HoldClaim> claims = new HashMap<>();
     private long lastTicket;
-    /// The number of the last grant that it has heard of.
-    private long heard;
+    /// When the last renewal that has succeeded was sent.
+    private long renewedNanos;
+    /// Whether to renew once even without claims.
+    private boolean isRenewalOwed;
     private boolean isTicking;
     private boolean isRenewalQueued;
     private boolean isWatching;
 
-    /// What a renewal has listed of a claim.
+    /// Runs tasks, as a test does by hand.
+    interface Background {
+        /// The task does not block.
+        void after(long nanos, Runnable task);
+
+        void start(String name, Runnable task);
+    }
+
+    /// Each arbiter has its own workers, so that an unresponsive one cannot delay the renewals at another.
+    private record Pooled(Workers workers) implements Background {
+        @Override
+        public void after(long nanos, Runnable task) {
+            Future<?> _ = HoldTimer.after(nanos, task);
+        }
+
+        @Override
+        public void start(String name, Runnable task) {
+            workers.start(name, task);
+        }
+    }
+
+    /// How a claim stood when a renewal or a watch was sent.
     private record Listed(HoldClaim claim, HoldRequest.Kept kept, int confirmations) {
+        Listed(HoldClaim claim) {
+            this(claim, claim.kept(), claim.confirmations());
+        }
+
+        boolean isCurrent() {
+            return confirmations == claim.confirmations();
+        }
     }
 
     /// @param termMillis that it asks for; the arbiter may grant another
     public HoldClient(Arbiter arbiter, int termMillis, Pacing pacing) {
+        this(arbiter, termMillis, pacing, new Pooled(Workers.overflowing(Threads.WORKERS_MAX, true)));
+    }
+
+    HoldClient(Arbiter arbiter, int termMillis, Pacing pacing, Background background) {
         id = new UUID(pacing.random().nextLong(), pacing.random().nextLong());
         this.arbiter = arbiter;
         this.termMillis = termMillis;
         this.pacing = pacing;
+        this.background = background;
+        renewedNanos = pacing.clock().getAsLong();
     }
 
     /// Prepares a claim on the lock `name`, without a request.
@@ -79,7 +113,7 @@ public final class HoldClient {
     long enter(HoldClaim claim) {
         claims.put(++lastTicket, claim);
         if (!isTicking) {
-            tickAfter(periodNanos());
+            tickAfter(periodNanos(), periodNanos());
         }
         return lastTicket;
     }
@@ -88,35 +122,41 @@ public final class HoldClient {
         claims.remove(ticket);
     }
 
-    /// The arbiter's numbers go back if it is restored from a backup.
-    void notePlace(long place) {
-        heard = Math.min(heard, place);
+    /// An acquisition starts the term anew, also for a claim whose release was lost. Only a renewal ends that claim, and a client whose
+    /// holds are all brief would never send one.
+    void noteAcquire() {
+        isRenewalOwed |= nanos() - renewedNanos > RENEWALS_PER_TERM * periodNanos();
     }
 
     private long periodNanos() {
         return Math.min(PERIOD_NANOS_MAX, TimeUnit.MILLISECONDS.toNanos(termMillis) / RENEWALS_PER_TERM);
     }
 
-    private void tickAfter(long nanos) {
+    private void tickAfter(long nanos, long untilRenewalNanos) {
         isTicking = true;
-        Future<?> _ = HoldTimer.after(nanos, this::tick);
+        background.after(nanos, () -> tick(untilRenewalNanos - nanos));
     }
 
-    /// A renewal that waits for a silent arbiter holds up neither the next one nor the news of a loss.
-    private void tick() {
+    /// Runs once in each period, and when the term of a claim ends. A renewal that waits for a silent arbiter holds up neither the next one
+    /// nor the news of a loss.
+    private void tick(long untilRenewalNanos) {
         lock.lock();
         try {
-            long nextNanos = periodNanos();
+            long restNanos = untilRenewalNanos > 0 ? untilRenewalNanos : periodNanos();
+            long nextNanos = restNanos;
             for (HoldClaim claim : List.copyOf(claims.values())) {
                 nextNanos = Math.min(nextNanos, claim.checkTime());
             }
+            // The first request of a claim may be the one that finds out whether there is an arbiter.
+            if (untilRenewalNanos <= 0 && !isRenewalQueued
+                    && (isRenewalOwed || claims.values().stream().anyMatch(claim -> claim.confirmations() != 0))) {
+                isRenewalOwed = false;
+                isRenewalQueued = true;
+                background.start("leasehold-lock-renewal", this::renew);
+            }
             isTicking = false;
-            if (!claims.isEmpty()) {
-                tickAfter(nextNanos);
-                if (!isRenewalQueued) {
-                    isRenewalQueued = true;
-                    workers.start("leasehold-lock-renewal", this::renew);
-                }
+            if (!claims.isEmpty() || isRenewalOwed) {
+                tickAfter(nextNanos, restNanos);
             }
         } finally {
             lock.unlock();
@@ -129,14 +169,10 @@ public final class HoldClient {
         lock.lock();
         try {
             isRenewalQueued = false;
-            listed = claims.values().stream().map(claim -> new Listed(claim, claim.kept(), claim.confirmations())).toList();
+            listed = claims.values().stream().map(Listed::new).toList();
             request = new HoldRequest.Renew(id, lastTicket, listed.stream().map(Listed::kept).toList());
         } finally {
             lock.unlock();
-        }
-        if (listed.stream().allMatch(one -> one.confirmations == 0)) {
-            // The first requests are still in flight, and may be the ones that find out whether there is an arbiter.
-            return;
         }
         RetryDeadline deadline = deadline(RENEWALS_PER_TERM * periodNanos());
         try {
@@ -157,8 +193,9 @@ public final class HoldClient {
     private void settle(List<Listed> listed, Predicate<Long> isMissing, long sentNanos) {
         lock.lock();
         try {
-            listed.stream().filter(one -> one.confirmations != 0 && one.confirmations == one.claim.confirmations())
-                    .forEach(one -> one.claim.noteRenewal(!isMissing.test(one.kept.ticket()), sentNanos));
+            renewedNanos = sentNanos;
+            isRenewalOwed = false;
+            listed.stream().filter(Listed::isCurrent).forEach(one -> one.claim.noteRenewal(!isMissing.test(one.kept.ticket()), sentNanos));
         } finally {
             lock.unlock();
         }
@@ -166,44 +203,43 @@ public final class HoldClient {
 
     /// Parks a request for the claims in line, unless there is one.
     void watch() {
+        List<Listed> listed;
         HoldRequest.Watch request;
         lock.lock();
         try {
-            if (isWatching || claims.values().stream().noneMatch(HoldClaim::isInLine)) {
+            listed = isWatching ? List.of() : claims.values().stream().filter(HoldClaim::isInLine).map(Listed::new).toList();
+            if (listed.isEmpty()) {
                 return;
             }
             isWatching = true;
-            request = new HoldRequest.Watch(id, heard, WATCH_MILLIS);
+            request = new HoldRequest.Watch(id, listed.stream().mapToLong(one -> one.claim.heard()).min().orElseThrow(), WATCH_MILLIS);
         } finally {
             lock.unlock();
         }
         try {
-            CompletableFuture<HoldResponse> _ = arbiter.watch(request).whenComplete((response, _) -> noteWatched(response));
-        } catch (LeaseException | IllegalStateException _) {
-            noteWatched(null);
+            CompletableFuture<HoldResponse> _ = arbiter.watch(request).whenComplete((response, _) -> noteWatched(listed, response));
+        } catch (RuntimeException _) {
+            noteWatched(listed, null);
         }
     }
 
+    /// A claim that has joined the line since learns of its grant from the next watch: this response may come from before a restart or a
+    /// restore of the arbiter, which then gives the same places again.
+    ///
     /// After a failure, each waiter ends its slice and then asks by itself, which finds the arbiter or reports why it cannot.
-    private void noteWatched(@Nullable HoldResponse response) {
-        boolean goesOn = false;
+    private void noteWatched(List<Listed> listed, @Nullable HoldResponse response) {
+        boolean goesOn;
         lock.lock();
         try {
             isWatching = false;
-            if (response instanceof HoldResponse.Grants(List<HoldResponse.Grant> grants)) {
-                for (HoldResponse.Grant grant : grants) {
-                    heard = Math.max(heard, grant.number());
-                    Optional.ofNullable(claims.get(grant.ticket())).ifPresent(claim -> claim.noteGrant(grant));
-                }
-                goesOn = claims.values().stream().anyMatch(HoldClaim::isInLine);
-            } else {
-                claims.values().stream().filter(HoldClaim::isInLine).forEach(HoldClaim::doubt);
-            }
+            listed.stream().filter(Listed::isCurrent).map(Listed::claim).filter(HoldClaim::isInLine).forEach(
+                    response instanceof HoldResponse.Grants found ? claim -> claim.noteGrants(found.grants()) : HoldClaim::doubt);
+            goesOn = claims.values().stream().anyMatch(HoldClaim::isInLine);
         } finally {
             lock.unlock();
         }
         if (goesOn) {
-            workers.start("leasehold-lock-watch", this::watch);
+            background.start("leasehold-lock-watch", this::watch);
         }
     }
 }

@@ -128,9 +128,10 @@ public final class Holds {
             if (principals.size() >= HoldRequest.CLAIMS_MAX || principals.count(principal) >= claimsMax) {
                 return new HoldResponse.Full();
             }
+            long token = isFree ? context.nextToken(request.name()) : 0;
             claim = new Claim(clients.computeIfAbsent(request.client(), id -> new Client(id, principal)), request.ticket(),
                     names.computeIfAbsent(request.name(), text -> new Name(text, request.permits())), ++lastNumber);
-            claim.token = isFree ? context.nextToken(request.name()) : 0;
+            claim.token = token;
             add(claim);
         }
         claim.client.termMillis = Math.max(claim.client.termMillis, request.termMillis());
@@ -192,9 +193,8 @@ public final class Holds {
 
     /// Ends all claims of the clients that have not renewed since these terms began. None of them gets a grant on its way out.
     public void expire(List<Term> terms, Context context) {
-        end(terms.stream().distinct().flatMap(term -> Stream.ofNullable(clients.get(term.client))
-                .filter(client -> client.stamp == term.stamp)).distinct().flatMap(client -> client.claims.values().stream()).toList(),
-                context);
+        end(terms.stream().flatMap(term -> Stream.ofNullable(clients.get(term.client)).filter(client -> client.stamp == term.stamp))
+                .distinct().flatMap(client -> client.claims.values().stream()).toList(), context);
     }
 
     /// Ends these claims against the will of their clients, unless their tokens have changed.
@@ -230,8 +230,9 @@ public final class Holds {
             return;
         }
         while (!name.line.isEmpty() && name.holders.size() < name.permits && !context.isBarred(text)) {
+            long token = context.nextToken(text);
             Claim next = name.line.removeFirst();
-            next.token = context.nextToken(text);
+            next.token = token;
             next.grant = ++lastNumber;
             name.holders.add(next);
             next.client.grants.put(next.grant, next);
