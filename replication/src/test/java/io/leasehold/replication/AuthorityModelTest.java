@@ -2,10 +2,6 @@ package io.leasehold.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,25 +18,9 @@ final class AuthorityModelTest {
     @TempDir
     Path scratch;
 
-    private String search(String name, String variant, String optimisation, String searchOption) throws IOException, InterruptedException {
-        try (InputStream model = getClass().getResourceAsStream("/" + name)) {
-            Files.copy(model, scratch.resolve(name));
-        }
-        run("spin", "-D" + variant, "-a", name);
-        run("gcc", optimisation, "-w", "-DSAFETY", "-D" + searchOption, "-o", "pan", "pan.c");
-        return run("./pan", "-w24");
-    }
-
-    private String run(String... command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command).directory(scratch.toFile()).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
-        return output;
-    }
-
     @Test
     void noReadIsStale() throws Exception {
-        assertThat(search("authority.pml", "WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0")
+        assertThat(new Spin(scratch).search("authority.pml", "WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0")
                 .doesNotContain("Search not completed", "too small");
     }
 
@@ -49,18 +29,18 @@ final class AuthorityModelTest {
     @CsvSource({"NO_WAIT, T_REVERSE", "NO_DRIFT_MARGIN, P_REVERSE", "NO_GATE_TERM, T_REVERSE", "NO_FINAL_CHECK, T_REVERSE",
         "NO_WAIT_AFTER_SNAPSHOT, T_REVERSE"})
     void eachPartOfTheRuleIsNeeded(String variant, String order) throws Exception {
-        assertThat(search("authority.pml", variant, "-O0", order)).contains("assertion violated");
+        assertThat(new Spin(scratch).search("authority.pml", variant, "-O0", order)).contains("assertion violated");
     }
 
     @Test
     void noMappedReadIsStaleOrForeign() throws Exception {
-        assertThat(search("mapped.pml", "WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0")
+        assertThat(new Spin(scratch).search("mapped.pml", "WHOLE_RULE", "-O1", "COLLAPSE")).contains("errors: 0")
                 .doesNotContain("Search not completed", "too small");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"NO_BLOCK_CHECK", "NO_PASS_CHECK", "NO_LAYOUT_CHECK", "NO_DEADLINE", "NO_WAIT", "NO_LEAD", "NO_SESSION_CHECK"})
     void eachPartOfTheRuleForMappedReadsIsNeeded(String variant) throws Exception {
-        assertThat(search("mapped.pml", variant, "-O0", "COLLAPSE")).contains("assertion violated");
+        assertThat(new Spin(scratch).search("mapped.pml", variant, "-O0", "COLLAPSE")).contains("assertion violated");
     }
 }
