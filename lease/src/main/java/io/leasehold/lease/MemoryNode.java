@@ -136,7 +136,7 @@ public final class MemoryNode implements AutoCloseable {
             SecureRandom secret = new SecureRandom();
             NodeRoster.Self self = new NodeRoster.Self(options.node(), newEpoch(secret), settings.clusterName(),
                     settings.stated(fabric.listener().address()), replication instanceof DurableIdentity durable ? durable : null);
-            NodeControl.Setup setup = new NodeControl.Setup(settings.pools(), settings.mapsReads(), SystemClock.NANOS);
+            NodeControl.Setup setup = new NodeControl.Setup(settings.pools(), settings.mapsReads(), SystemClock.NANOS, settings.state());
             NodeControl control = new NodeControl(options, setup, self, new SplittableRandom(secret.nextLong()), fabric,
                     new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
             ViewSocket.awaitPredecessor(options.device().sharedMemoryDirectory(), fabric.listener().address().port());

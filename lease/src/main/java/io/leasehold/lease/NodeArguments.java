@@ -1,6 +1,7 @@
 package io.leasehold.lease;
 
 import io.leasehold.lease.internal.settings.NodeFlag;
+import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.text.ByteSize;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// @param node the node's number
 /// @param untilStdinCloses whether the node ends with its standard input
 /// @param data the data directory of a durable node
-/// @param members the addresses of a durable cluster's nodes, by their numbers
+/// @param members the addresses of the cluster's nodes, by their numbers
 /// @param given the options that the command line sets
 /// @param setup the other options
 record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device, String cluster, int node,
@@ -96,12 +98,12 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             case MEMBERS -> members(value);
             case MAX_SESSIONS, MAX_LEASES, MAX_LEASES_PER_SESSION -> NodeSetup.count(value);
             case MAX_TERM, SESSION_TERM -> TimeSpan.parse(value);
-            case MAPPED_READS -> NodeSetup.isOn(value);
+            case MAPPED_READS, EPHEMERAL_STATE -> NodeSetup.isOn(value);
             case THREADS -> NodeSetup.threads(value);
             case ELECTION_TIMEOUT -> NodeSetup.electionTimeout(value);
             case POOLS -> NodeSetup.withPools(value);
             case HTTP -> new NodeSetup(Map.of(flag, value)).http();
-            case SETTINGS, CONF, CLUSTER, DATA, TLS_CERT, TLS_KEY, TLS_CA, TOKENS, POLICY, UNTIL_STDIN_CLOSES -> value;
+            case SETTINGS, CONF, CLUSTER, DATA, STATE_DIR, TLS_CERT, TLS_KEY, TLS_CA, TOKENS, POLICY, UNTIL_STDIN_CLOSES -> value;
         };
     }
 
@@ -115,8 +117,8 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         if (members.isEmpty()) {
             return this;
         }
-        if (data == null) {
-            throw new IllegalArgumentException("--members needs --data, the directory in which the node keeps its replicas");
+        if (data == null && conf != null) {
+            throw new IllegalArgumentException("--members and --conf both say which nodes the cluster has; leave one out");
         }
         if (!given.contains("--node") || node >= members.size()) {
             throw new IllegalArgumentException("--members needs --node, this node's position in the list: 0 to " + (members.size() - 1));
@@ -153,6 +155,21 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
             return number == node;
         }
         return given.contains("--host") ? device.host().equalsIgnoreCase(listed.host()) : (hasPort || number == node);
+    }
+
+    /// The nodes that `--members` states.
+    List<EndpointAddress> memberAddresses() {
+        return members.stream().map(member -> EndpointAddress.parse(member, device.provider())).toList();
+    }
+
+    /// Reads what the node has remembered in its last run. No client looks for a node at a port that the system has chosen.
+    ///
+    /// @param usual the directory unless an option names one
+    StateFile openState(@Nullable Path usual, Consumer<String> warnings) {
+        StateFile.Owner owner =
+                new StateFile.Owner(node, device.host(), device.port(), cluster, conf != null || !members.isEmpty(), setup.isEphemeral());
+        return data != null || device.port() == 0 ? StateFile.none()
+                : StateFile.open(setup.stateDirectory(usual), owner, NodeOptions.ofMemory(memoryBytes).clock(), warnings);
     }
 
     NodeOptions options() {

@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.settings.NodeFlag;
 import io.leasehold.lease.internal.settings.NodeSize;
 import io.leasehold.lease.internal.settings.OutOfMemoryExit;
 import io.leasehold.lease.internal.settings.Readiness;
+import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.lease.internal.settings.StrayData;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.MemcachedConf;
@@ -67,7 +68,8 @@ public final class NodeMain {
         }));
         int status = 1;
         try {
-            status = run(NodeEnvironment.before(List.of(arguments), System.getenv()), System.in, System.out, System.err, asked);
+            status = run(NodeEnvironment.before(List.of(arguments), System.getenv()), MemoryNode::start,
+                    StateFile.usualDirectory(System.getenv(), System.getProperty("user.home")), System.in, System.out, System.err, asked);
         } catch (IllegalArgumentException e) {
             System.err.println("leasehold node: " + e.getMessage());
             status = EXIT_USAGE;
@@ -92,6 +94,11 @@ public final class NodeMain {
     /// The same with a node that `start` makes.
     static int run(List<String> arguments, BiFunction<NodeOptions, NodeSettings, MemoryNode> start, InputStream in, PrintStream out,
             PrintStream err, CountDownLatch asked) {
+        return run(arguments, start, null, in, out, err, asked);
+    }
+
+    private static int run(List<String> arguments, BiFunction<NodeOptions, NodeSettings, MemoryNode> start, @Nullable Path stateDirectory,
+            InputStream in, PrintStream out, PrintStream err, CountDownLatch asked) {
         if (arguments.contains("--help")) {
             out.print(NodeArguments.USAGE);
             return 0;
@@ -109,7 +116,7 @@ public final class NodeMain {
         }
         try {
             MemcachedConf memcached = null;
-            List<EndpointAddress> listed = List.of();
+            List<EndpointAddress> listed = parsed.data() == null ? parsed.memberAddresses() : List.of();
             if (parsed.conf() != null) {
                 Discovery discovery = Discovery.read(parsed.conf());
                 memcached = discovery.memcached().orElse(null);
@@ -118,7 +125,8 @@ public final class NodeMain {
                     parsed = parsed.listedIn(listed);
                 }
             }
-            NodeSettings settings = parsed.setup().builder().clusterName(parsed.cluster()).build();
+            NodeSettings settings = parsed.setup().builder().clusterName(parsed.cluster())
+                    .state(parsed.openState(stateDirectory, warning -> err.println("leasehold node: warning: " + warning))).build();
             if (!settings.tls().authenticates() && !NodeSetup.isLoopback(parsed.device().host())) {
                 err.println("leasehold node: warning: the node listens at " + parsed.device().host() + " without authentication, so whoever"
                         + " reaches it may read and change all data; see --tls-cert with --tokens or --tls-ca");
@@ -156,6 +164,7 @@ public final class NodeMain {
                 MemoryNode unlessDurable = durable == null ? start.apply(options, settings) : null) {
             MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
             node.follow(peers);
+            settings.state().notice().ifPresent(notice -> err.println("leasehold node: the node " + notice));
             onHangup = () -> reload(node, policy, err);
             try (NodeMonitor monitor = arguments.setup().http().map(at -> monitors().start(node, options, settings, at)).orElse(null)) {
                 serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, size, in, out,

@@ -6,6 +6,7 @@ import com.google.common.hash.Hashing;
 import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.RosterCodec;
+import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Tls;
 import io.leasehold.rdma.text.HostPort;
@@ -29,9 +30,11 @@ public final class NodeSettings {
     private final int threads;
     private final boolean mapsReads;
     private final String clusterName;
+    private final StateFile state;
 
     private NodeSettings(Builder builder) {
         clusterName = builder.clusterName;
+        state = builder.state;
         tls = builder.tls;
         advertised = builder.advertised;
         pools = List.copyOf(builder.pools.values());
@@ -77,6 +80,10 @@ public final class NodeSettings {
         return clusterName;
     }
 
+    StateFile state() {
+        return state;
+    }
+
     /// The address that the node states to its cluster, or an empty one if it listens at all of its host's and advertises none.
     String stated(EndpointAddress listening) {
         EndpointAddress at = advertised(listening);
@@ -100,6 +107,7 @@ public final class NodeSettings {
         private Tls tls = Tls.NONE;
         private boolean mapsReads = true;
         private String clusterName = "";
+        private StateFile state = StateFile.none();
         private @Nullable HostPort advertised;
         private Duration electionTimeout = Duration.ofMillis(500);
         private int threads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, USUAL_THREADS_MAX);
@@ -167,6 +175,11 @@ public final class NodeSettings {
         /// Returns the settings.
         public NodeSettings build() {
             return new NodeSettings(this);
+        }
+
+        Builder state(StateFile file) {
+            state = file;
+            return this;
         }
 
         /// Sets the name of the cluster. Clients treat volatile nodes with different names as members of different clusters.

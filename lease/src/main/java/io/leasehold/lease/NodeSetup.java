@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// The limits, the security and the monitor that the command line of a node asks for. Each method throws [IllegalArgumentException] with a
 /// message that names the wrong option.
@@ -70,6 +71,16 @@ record NodeSetup(Map<NodeFlag, String> values) {
         return get(NodeFlag.POLICY, Path::of).<AccessPolicy>map(WatchedPolicy::of).orElse(AccessPolicy.ALLOW_ALL);
     }
 
+    /// Returns `null` if the node is to keep no state.
+    @Nullable Path stateDirectory(@Nullable Path usual) {
+        String given = values.get(NodeFlag.STATE_DIR);
+        return given == null ? usual : given.equals("off") ? null : Path.of(given);
+    }
+
+    boolean isEphemeral() {
+        return get(NodeFlag.EPHEMERAL_STATE, NodeSetup::isOn).orElse(false);
+    }
+
     /// Checks what needs no file.
     void check(long memoryBytes) {
         for (NodeFlag flag : List.of(NodeFlag.TLS_KEY, NodeFlag.TLS_CA, NodeFlag.TOKENS)) {
@@ -80,6 +91,7 @@ record NodeSetup(Map<NodeFlag, String> values) {
         Optional<?> _ = get(NodeFlag.ELECTION_TIMEOUT, NodeSetup::electionTimeout);
         Optional<?> _ = get(NodeFlag.THREADS, NodeSetup::threads);
         Optional<?> _ = get(NodeFlag.MAPPED_READS, NodeSetup::isOn);
+        boolean _ = isEphemeral();
         Optional<?> _ = http();
         get(NodeFlag.POOLS, NodeSetup::withPools).ifPresent(settings -> PoolSize.checkFit(settings.build().pools(), memoryBytes));
     }

@@ -111,7 +111,9 @@ public final class Jvm {
 
     /// A builder for the command, for callers that redirect its streams.
     public ProcessBuilder builder() {
-        return new ProcessBuilder(command());
+        ProcessBuilder builder = new ProcessBuilder(command());
+        builder.environment().put("XDG_STATE_HOME", StateHome.DIRECTORY.toString());
+        return builder;
     }
 
     /// Starts it with pipes for its standard input and output. It shares the standard error of this process.

@@ -24,6 +24,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.settings.Headroom;
+import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.rdma.ConnectionRequest;
@@ -81,7 +82,7 @@ public final class NodeControl implements ControlLoop.Turns {
     /// What a node has beyond its options.
     ///
     /// @param mapsReads whether readers in other processes may map heaps
-    public record Setup(List<PoolSize> pools, boolean mapsReads, LongSupplier systemClock) {
+    public record Setup(List<PoolSize> pools, boolean mapsReads, LongSupplier systemClock, StateFile state) {
     }
 
     /// @param chance unknown to clients
@@ -98,6 +99,7 @@ public final class NodeControl implements ControlLoop.Turns {
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
         memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), setup.pools, fabric.parts().size(), chance),
                 new CallTargets(fabric.memory()), this::evict, this::letExpire);
+        memory.roster().keepIn(setup.state);
         if (replication instanceof ReplicaReserve.Source replicas) {
             memory.memory().keep(replicas.reserve(), memory.caches()::bytes);
             ledger.keep(replicas.reserve());
@@ -165,7 +167,7 @@ public final class NodeControl implements ControlLoop.Turns {
 
     /// Takes the addresses, by number, that the node's configuration or its registry has.
     public void expect(Map<Integer, String> peers) {
-        loop.tell(() -> peers.forEach(memory.roster()::expect));
+        loop.tell(() -> memory.roster().expect(peers));
     }
 
     /// Completes on the control thread when a volatile node first hears of another.

@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.protocol.ControlMessage.RosterPage;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.protocol.RosterCodec;
+import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.rdma.EndpointAddress;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,7 @@ public final class NodeRoster {
     private int durableBelow;
     private long digest;
     private boolean isDiscarded;
+    private StateFile state = StateFile.none();
 
     /// What a node knows of itself when it starts.
     ///
@@ -55,6 +57,21 @@ public final class NodeRoster {
         this.permissions = permissions;
         this.memory = memory;
         own = Listing.absent(self.node);
+    }
+
+    /// Takes the peers of the node's last run as its provisional roster, and keeps all later ones for its next run.
+    void keepIn(StateFile file) {
+        file.recalledPeers().forEach(this::mergeProvisional);
+        state = file;
+    }
+
+    /// It comes before the response, since a client that has introduced the node counts on it from then on.
+    private void remember() {
+        boolean isOut = isDiscarded || (own.hasLeft() && !own.isAbsent());
+        boolean isListed = hasListedPeers();
+        List<Listing> members = peers().stream().filter(one -> !one.hasLeft())
+                .map(one -> isListed ? new Listing(one.node(), 0, true, one.address()) : one).toList();
+        state.remember(isOut || members.stream().allMatch(one -> one.node() == self.node) ? List.of() : members);
     }
 
     private long cluster() {
@@ -101,11 +118,17 @@ public final class NodeRoster {
             throw MemoryDesk.bad("a peer has no address");
         }
         news.forEach(this::mergeProvisional);
+        remember();
         return new Done();
     }
 
-    /// Takes an address from the node's configuration or its registry.
-    void expect(int node, String address) {
+    /// Takes the addresses, by number, of the node's configuration or its registry.
+    void expect(Map<Integer, String> peers) {
+        peers.forEach(this::expect);
+        remember();
+    }
+
+    private void expect(int node, String address) {
         Listing known = provisional.getOrDefault(node, Listing.absent(node));
         if (!known.address().equals(address)) {
             mergeProvisional(new Listing(node, known.version() + 1, true, address));
@@ -217,6 +240,7 @@ public final class NodeRoster {
 
     private void discard() {
         isDiscarded = true;
+        remember();
         memory.freeAll();
         LOG.log(System.Logger.Level.WARNING, "the cluster has given node {0} up, so the node has dropped all that it held for the cluster"
                 + " and takes nothing new; stop it", String.valueOf(self.node));
@@ -238,6 +262,7 @@ public final class NodeRoster {
         if (!isDiscarded && (self.durable != null || own.isAbsent() || !own.hasLeft())) {
             own = listings.getOrDefault(self.node, own);
         }
+        remember();
     }
 
     /// A node that is being emptied is full for the cluster, so that also a client which has not heard of that goes to the next.

@@ -26,8 +26,11 @@ public enum NodeFlag {
     CLUSTER("ID", "name of the cluster there (leasehold)"),
     NODE("N", "number of this node in the cluster, 0 to 1023 (0), or a name that ends with it, as leasehold-2"),
     DATA("DIR", "keep replicated structures in this directory, so that they survive a restart"),
-    MEMBERS("LIST", "with --data: the addresses of a durable cluster's nodes, by number from 0, as\n"
+    MEMBERS("LIST", "the addresses of the cluster's nodes, by number from 0, as\n"
             + "db1:7471,db2:7471,db3:7471. The node listens at its own, unless --host or --port is given"),
+    STATE_DIR("DIR", "without --data: where a node with a fixed port remembers its cluster and its locks' terms,\n"
+            + "or off ($XDG_STATE_HOME/leasehold, or else ~/.local/state/leasehold)"),
+    EPHEMERAL_STATE("on|off", "that directory may be new at each start, as in a container (off)"),
     ELECTION_TIMEOUT("TIME", "with --data: how long a member waits for its leader before it calls an election (500ms);\n"
             + "give all members the same, at least five times as long as a slow sync takes"),
     THREADS("N", "server threads, which grant leases (one for every two cores, at most 8)"),

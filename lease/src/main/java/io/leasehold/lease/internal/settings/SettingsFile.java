@@ -73,7 +73,7 @@ final class SettingsFile {
             checkText(words, line.length() - value.length());
         }
         checkWithoutQuotingTokens(flag, value);
-        String meant = flag.takesPath() ? path(value) : value;
+        String meant = flag.takesPath() && !(flag == NodeFlag.STATE_DIR && value.equals("off")) ? path(value) : value;
         if (!values.computeIfAbsent(flag, _ -> meant).equals(meant)) {
             throw new IllegalArgumentException(name + " has another value on line " + lines.get(flag) + "; remove one of them");
         }

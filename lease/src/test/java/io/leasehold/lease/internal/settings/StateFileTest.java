@@ -1,0 +1,125 @@
+package io.leasehold.lease.internal.settings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.lease.internal.names.Listing;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class StateFileTest {
+    private static final StateFile.Owner OWNER = new StateFile.Owner(1, "db2", 7471, "my shop", false, false);
+    private static final List<Listing> PEERS = List.of(new Listing(0, 1, true, "soft:db1:7471"), new Listing(1, 0, false, "soft:db2:7471"));
+    private static final String RECORDED = """
+            leasehold-node-state 1
+            cluster my+shop
+            term 9000
+            peer 0 1 clear soft:db1:7471
+            peer 1 0 suspect soft:db2:7471
+            end
+            """;
+    private static final long USUAL_GRACE_NANOS = 5_500_000_000L;
+
+    private final AtomicLong clock = new AtomicLong();
+    private final List<String> warnings = new ArrayList<>();
+    @TempDir
+    Path directory;
+
+    private StateFile open(StateFile.Owner owner) {
+        return StateFile.open(directory, owner, clock::get, warnings::add);
+    }
+
+    private Path file() {
+        return directory.resolve("node-1-db2-7471");
+    }
+
+    @Test
+    void theNextRunFindsThePeersAndWaitsOutTheLongestTerm() throws IOException {
+        StateFile first = open(OWNER);
+        assertThat(first.graceNanos()).isZero();
+        assertThat(directory).isEmptyDirectory();
+        first.remember(PEERS);
+        assertThat(open(OWNER).graceNanos()).isZero();
+        first.record(4500);
+        first.record(9000);
+        assertThat(Files.readString(file())).isEqualTo(RECORDED);
+
+        StateFile second = open(OWNER);
+        assertThat(second.recalledPeers()).isEqualTo(PEERS);
+        assertThat(second.graceNanos()).isEqualTo(11_000_000_000L);
+        assertThat(second.notice().orElseThrow()).contains(file().toString());
+        assertThat(warnings).isEmpty();
+    }
+
+    @Test
+    void aLongTermStaysOnRecordUntilARunHasWaitedItOut() throws IOException {
+        Files.writeString(file(), RECORDED);
+        open(OWNER).record(4500);
+        StateFile next = open(OWNER);
+        assertThat(next.graceNanos()).isEqualTo(11_000_000_000L);
+        clock.addAndGet(next.graceNanos());
+        next.record(4500);
+        assertThat(open(OWNER).graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+    }
+
+    @Test
+    void statedMembersOrAnotherClusterNameWin_andTheTermStillCounts() throws IOException {
+        Files.writeString(file(), RECORDED);
+        for (StateFile state : List.of(open(new StateFile.Owner(1, "db2", 7471, "my shop", true, false)),
+                open(new StateFile.Owner(1, "db2", 7471, "other", false, false)))) {
+            assertThat(state.recalledPeers()).isEmpty();
+            assertThat(state.graceNanos()).isEqualTo(11_000_000_000L);
+        }
+    }
+
+    @Test
+    void aNodeThatCannotKnowWaitsTheUsualTerm() throws IOException {
+        assertThat(StateFile.open(null, OWNER, clock::get, warnings::add).graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+        assertThat(open(new StateFile.Owner(1, "db2", 7471, "my shop", false, true)).graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+        assertThat(warnings).isEmpty();
+        for (String bad : List.of("", RECORDED.replace("end\n", ""), RECORDED.replace("state 1", "state 2"),
+                RECORDED.replace("9000", "-1"), RECORDED.replace("peer 1", "peer 4000"))) {
+            warnings.clear();
+            Files.writeString(file(), bad);
+            StateFile state = open(OWNER);
+            assertThat(state.graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+            assertThat(state.recalledPeers()).isEmpty();
+            assertThat(warnings).singleElement().asString().contains(file().toString());
+        }
+    }
+
+    @Test
+    void aNodeThatCannotWriteSaysSoOnce() throws IOException {
+        Path blocked = Files.createFile(directory.resolve("plain")).resolve("state");
+        StateFile state = StateFile.open(blocked, OWNER, clock::get, warnings::add);
+        state.remember(PEERS);
+        state.record(4500);
+        assertThat(state.graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+        assertThat(warnings).singleElement().asString().contains(blocked.toString(), "--members", "--state-dir");
+    }
+
+    @Test
+    void aDirectoryKeepsOnlyItsLatestFiles_andThoseOfOthers() throws IOException {
+        Path foreign = Files.setLastModifiedTime(Files.createFile(directory.resolve("notes")), FileTime.fromMillis(0));
+        for (int port = 0; port <= StateFile.FILES_MAX; port++) {
+            Files.setLastModifiedTime(Files.createFile(directory.resolve("node-0-db1-" + port)), FileTime.fromMillis(1000L * port));
+        }
+        open(OWNER);
+        assertThat(directory.resolve("node-0-db1-0")).doesNotExist();
+        assertThat(List.of(directory.resolve("node-0-db1-1"), foreign)).allMatch(Files::exists);
+    }
+
+    @Test
+    void theUsualDirectoryFollowsTheEnvironment() {
+        assertThat(StateFile.usualDirectory(Map.of("XDG_STATE_HOME", directory.toString()), "home"))
+                .isEqualTo(directory.resolve("leasehold"));
+        assertThat(StateFile.usualDirectory(Map.of("XDG_STATE_HOME", ""), "home")).isEqualTo(Path.of("home/.local/state/leasehold"));
+    }
+}
