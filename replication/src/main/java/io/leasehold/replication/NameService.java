@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 /// @param members reaches the other members as this node
 /// @param slow runs what would hold up the connection's thread or the proposer's
 record NameService(String principal, Request.Conduct request, ReplicaAccessPolicy guard, Proposer proposer, Groups groups,
-        ClusterClient members, Executor slow, MemberWaits waits) {
+        ClusterClient members, Executor slow, MemberWaits waits, PendingNames pending) {
     /// A client's attempt outlasts each of these waits.
     private static final TimeLimit MEMBER_TIMEOUT = TimeLimit.fixed(Duration.ofMillis(500));
     private static final Duration START_TIMEOUT = Duration.ofSeconds(1);
@@ -41,7 +41,7 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
     /// @param isFull whether the principal may create no further structure
     CompletableFuture<Response> serve(Predicate<Operation.Create> isFull) {
         return switch (request.command().operation()) {
-            case Operation.Find(String name) -> find(name);
+            case Operation.Find(String name) -> pending.after(name, () -> find(name), slow);
             case Operation.CreateSpread(Operation.Create create, _) when groups.catalogue().find(create.spec().name()).isPresent() ->
                 find(create.spec().name()).thenApply(response -> response.answer() instanceof NodeAnswer.Briefing briefing
                         && briefing.listing().structure().isEmpty() ? Response.DECLINED : response);
@@ -105,8 +105,9 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
     private CompletableFuture<Response> create(Spec spec) {
         Stream<Integer> nodes = groups.catalogue().layout().members().stream().filter(one -> one.isActive() || one.isLeaving())
                 .map(Layout.Member::node);
-        return forAll(nodes, node -> waits.attempt(() -> vet(node, spec)).orElse(false)).thenCompose(isClear -> !isClear ? declined()
-                : proposer.propose(request.command(), null, 0).thenApplyAsync(this::announce, slow));
+        return pending.during(spec.name(), () -> forAll(nodes, node -> waits.attempt(() -> vet(node, spec)).orElse(false))
+                .thenCompose(isClear -> isClear ? proposer.propose(request.command(), null, 0) : declined()))
+                .thenApplyAsync(this::announce, slow);
     }
 
     /// Tests all at once.

@@ -63,6 +63,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
     private final ExecutorService shortcuts = ShortcutThreads.newPool();
     private final MemberWaits memberWaits = new MemberWaits();
+    private final PendingNames pendingNames = new PendingNames();
 
     /// How a request has come.
     ///
@@ -296,8 +297,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         }
         if (request.body() instanceof Request.Conduct conduct) {
             return catalogue.layout().cluster() == 0 ? CompletableFuture.completedFuture(proposer.redirect())
-                    : new NameService(call.principal(), conduct, guard, proposer, all, host.members(), raftThreads, memberWaits)
-                            .serve(create -> isFull(call, create));
+                    : new NameService(call.principal(), conduct, guard, proposer, all, host.members(), raftThreads, memberWaits,
+                            pendingNames).serve(create -> isFull(call, create));
         }
         if (!(request.body() instanceof Request.Propose(Command command) && command.operation() instanceof Operation.OnCatalogue known)) {
             return now(new NodeAnswer.Invalid("the catalogue is no structure"));

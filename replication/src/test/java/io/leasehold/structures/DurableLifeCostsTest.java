@@ -49,7 +49,8 @@ final class DurableLifeCostsTest {
                 life.incrementAndGet();
                 open(near, life).close();
             };
-            int creation = nodes == 1 ? 2 : 3;
+            // The last asks the catalogue whether a rival has replicated the name meanwhile.
+            int creation = nodes == 1 ? 3 : 4;
 
             assertThat(steps.fewest(1, opening, opening).roundTrips()).as("open again").isEqualTo(1);
             assertThat(steps.fewest(1, elsewhere, opening).roundTrips()).as("first open").isEqualTo(1);

@@ -2,8 +2,10 @@ package io.leasehold.structures.internal.client.type;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Blueprint;
 import io.leasehold.structures.internal.client.cluster.Acquaintance;
@@ -99,6 +101,13 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
         return new Opener(() -> node, pacing, types, shares, acquaintance, false, creates, this, holdTermMillis);
     }
 
+    /// The failure of a client that cannot go on without a silent node, since that may have `what` outside its cluster.
+    public static NodeUnavailableException undecided(int node, String what, NodeUnavailableException cause) {
+        return !cause.isRetryable() ? cause : NodeUnavailableException.of("node " + node + " may have " + what + " that its cluster does"
+                + " not know of. Bring it back, or give it up by `leasehold drain " + node + " --discard`; nodes that are all started with"
+                + " --members do not depend on each other in this way. The cause: " + cause.getMessage(), cause);
+    }
+
     public static boolean has(Session now, AccessPolicy.Kind kind, String name) {
         try {
             if (kind == AccessPolicy.Kind.HEAP) {
@@ -184,7 +193,32 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
             }
             home = new NameLookup(this, wanted, settings, plain, null).find();
         }
-        return plain.open(home != null ? home : claim(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps(), wanted, settings, options);
+        Heaps heaps = home != null ? home : claim(AccessPolicy.Kind.HEAP, name, settings.timeout()).heaps();
+        Share<S> opened = plain.open(heaps, wanted, settings, options);
+        return catalogue == null || !creates || keepsName(catalogue, heaps, wanted, settings, opened) ? opened
+                : open(wanted, settings, options, replicated, plain);
+    }
+
+    /// Asks the catalogue again if the structure may be new, since a rival that creates a replicated one may have looked for it too early.
+    /// The structure then gives way.
+    private static boolean keepsName(Replication catalogue, Heaps heaps, Description wanted, HandleSettings settings, Share<?> opened) {
+        RemoteHeap heap = heaps.found();
+        boolean isKept = false;
+        try {
+            isKept = (heap != null && !heap.created()) || catalogue.find(wanted.name(), settings).isEmpty();
+        } finally {
+            if (!isKept) {
+                opened.close();
+            }
+        }
+        if (!isKept && heap != null) {
+            try {
+                wanted.type().destroy(heaps.opener(), wanted.name());
+            } catch (LeaseException _) {
+                // The replicated structure hides the empty one.
+            }
+        }
+        return isKept;
     }
 
     public Description recognise(Spec spec) {
