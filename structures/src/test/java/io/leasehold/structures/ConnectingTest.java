@@ -44,7 +44,11 @@ final class ConnectingTest {
         Await.until(LONG, "an attempt has failed", () -> connected.isDone()
                 || Stream.of(thread.getStackTrace()).anyMatch(frame -> frame.getClassName().equals(Retry.class.getName())));
         try (MemoryNode _ = startNode(); Leasehold client = connected.get()) {
-            assertThat(client.counter("starts").open().incrementAndGet()).isOne();
+            assertThat(client.describe("starts")).isEmpty();
+            // A listed node that has never responded may have any name.
+            if (!isCluster) {
+                assertThat(client.counter("starts").open().incrementAndGet()).isOne();
+            }
         }
     }
 

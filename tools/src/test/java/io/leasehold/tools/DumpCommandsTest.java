@@ -376,6 +376,7 @@ final class DumpCommandsTest {
         right.ok("dump", directory.resolve("whole"));
         Printed refusal = stale.run("restore", "--replace", directory.resolve("whole"));
         assertThat(refusal.code()).as("%s", refusal).isEqualTo(1);
-        assertThat(refusal.err()).contains("node 0 has 'own'", "nothing has changed");
+        assertThat(refusal.err()).contains("it has changed nothing", "node 1 may have a holder");
+        assertThat(right.ok("get", "own", "key").toString()).contains("value");
     }
 }

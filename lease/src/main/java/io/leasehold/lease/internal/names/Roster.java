@@ -23,7 +23,8 @@ public interface Roster {
     /// The node that has the unreplicated locks and their names.
     int lockNode();
 
-    /// The volatile nodes that may have names of their own, in rising order. The first call tells the nodes of each other.
+    /// The volatile nodes that may have names of their own, in rising order, even if they are silent. The first call tells the nodes of
+    /// each other.
     List<Integer> nodesWithOwnNames();
 
     /// As [#nodesWithOwnNames], for the nodes at which a client may hold a lock without the cluster's lock of that name.

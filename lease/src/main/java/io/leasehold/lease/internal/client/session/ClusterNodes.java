@@ -311,8 +311,9 @@ public final class ClusterNodes implements SessionNodes, SessionPool.Group {
         } catch (NodeUnavailableException e) {
             long now = SystemClock.NANOS.getAsLong();
             int attempts = isSame ? last.attempts + 1 : 1;
-            failures.set(node, new Failure(routes.getFirst(), attempts, now, now - start, e));
-            throw e;
+            NodeUnavailableException explained = members.explain(e);
+            failures.set(node, new Failure(routes.getFirst(), attempts, now, now - start, explained));
+            throw explained;
         }
     }
 

@@ -162,6 +162,16 @@ public final class KnownMembers {
         return EndpointAddress.parse(address, provider);
     }
 
+    /// The program's addresses at which no node has responded yet.
+    List<EndpointAddress> unmet() {
+        return seedAddresses().stream().filter(address -> !said.containsKey(address)).toList();
+    }
+
+    /// Whether the program has listed its nodes, instead of finding them in a registry.
+    boolean isList() {
+        return seeds.isList;
+    }
+
     boolean hasRoster() {
         return !listings.isEmpty();
     }
@@ -265,7 +275,7 @@ public final class KnownMembers {
         }
         listed(node).ifPresent(routes::add);
         if (seeds.isList && claimants.isEmpty() && (isOutOfOrder || seedAddresses().size() <= SEARCHED_MAX)) {
-            seedAddresses().stream().filter(address -> !said.containsKey(address)).forEach(routes::add);
+            routes.addAll(unmet());
             placed.ifPresent(routes::add);
         }
         if (routes.isEmpty()) {
@@ -279,6 +289,17 @@ public final class KnownMembers {
         Stream<EndpointAddress> named = said.containsValue(node) ? said.keySet().stream().filter(at -> said.getOrDefault(at, -1) == node)
                 : seed(node).map(ClusterMember::address).stream();
         return Stream.concat(named, listed(node).stream()).distinct().toList();
+    }
+
+    /// Adds where a node that cannot be reached was heard of, if the program has not named it: its only node may remember a former cluster.
+    NodeUnavailableException explain(NodeUnavailableException failure) {
+        if (adopted.isEmpty() || hasRoster()) {
+            return failure;
+        }
+        EndpointAddress named = seeds.members.get().getFirst().address();
+        return NodeUnavailableException.of(failure.getMessage() + ". The node at " + named + " counts it as a member; if that is out of"
+                + " date, restart that node with the right --members, or without its file node-*-" + named.port() + " in its --state-dir",
+                failure);
     }
 
     NodeUnavailableException unknown(int node) {

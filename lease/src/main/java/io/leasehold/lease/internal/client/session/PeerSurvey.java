@@ -16,6 +16,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// What the nodes that have responded to a session know of each other, and whether that makes them one cluster.
+///
+/// A provisional listing is active only if its node is *clear*: it knows its cluster, and has neither names nor lock holders of its own.
 record PeerSurvey(KnownMembers members, SessionlessQueries queries, Map<Integer, Response> responses) {
     /// @param address at which other clients would find the node
     record Response(long epoch, String address, PeerPage page, List<Listing> provisional) {
@@ -33,6 +35,14 @@ record PeerSurvey(KnownMembers members, SessionlessQueries queries, Map<Integer,
         /// Whether the roster itself has the node, which [ClusterBinding] has then checked.
         boolean isListed() {
             return page.hasPeers() && provisional.isEmpty();
+        }
+
+        boolean mayHaveOwnNames() {
+            return !page.hasPeers() || page.hasOwnNames();
+        }
+
+        boolean mayHaveOwnLocks() {
+            return !page.hasPeers() || page.hasOwnLocks();
         }
     }
 
@@ -65,6 +75,19 @@ record PeerSurvey(KnownMembers members, SessionlessQueries queries, Map<Integer,
                 .filter(listing -> !members.hasLeft(listing.node()));
     }
 
+    /// Whether the others know that a silent node is clear.
+    boolean isClear(int node) {
+        // A node that has found its place in a registry knows the others from there. In a list, the number may be only a guess.
+        return verdictOn(node).orElseGet(() -> !members.isList() || (members.claimants(node).isEmpty()
+                && members.unmet().stream().map(Listing::addressOf).allMatch(address -> known()
+                        .anyMatch(listing -> listing.address().equals(address) && verdictOn(listing.node()).orElse(false)))));
+    }
+
+    private Optional<Boolean> verdictOn(int node) {
+        return members.listing(node).map(_ -> true)
+                .or(() -> known().filter(listing -> listing.node() == node).reduce(Listing::later).map(Listing::isActive));
+    }
+
     /// The provisional roster that all should have. A partial list takes nothing away from it.
     List<Listing> roster() {
         Map<Integer, Listing> all = new TreeMap<>();
@@ -74,13 +97,16 @@ record PeerSurvey(KnownMembers members, SessionlessQueries queries, Map<Integer,
             Listing listed = all.getOrDefault(node, Listing.absent(node));
             boolean isBetter = listed.isAbsent() || !response.page.hasPeers()
                     || (Admissions.isLoopback(listed.address()) && !Admissions.isLoopback(response.address));
-            if (isBetter && !listed.address().equals(response.address)) {
-                all.put(node, new Listing(node, listed.version() + 1, true, response.address));
+            String address = isBetter ? response.address : listed.address();
+            boolean isClear = members.listing(node).isPresent() ? listed.isActive()
+                    : !response.mayHaveOwnNames() && !response.mayHaveOwnLocks();
+            if (!address.equals(listed.address()) || isClear != listed.isActive()) {
+                all.put(node, new Listing(node, listed.version() + 1, isClear, address));
             }
         });
         // The first list names the nodes that have yet to start. A later one adds only those that respond.
         for (int node : isFirst ? members.numbers() : List.<Integer>of()) {
-            members.presumed(node).ifPresent(at -> all.putIfAbsent(node, Listing.first(node, 0, true, Listing.addressOf(at))));
+            members.presumed(node).ifPresent(at -> all.putIfAbsent(node, Listing.first(node, 0, false, Listing.addressOf(at))));
         }
         return List.copyOf(all.values());
     }

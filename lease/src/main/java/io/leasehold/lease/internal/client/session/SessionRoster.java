@@ -67,7 +67,7 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
     }
 
     private List<Integer> usable(List<Integer> nodes) {
-        return nodes.stream().filter(node -> !hasLeft(node) && seemsWell(node)).toList();
+        return nodes.stream().filter(node -> !hasLeft(node)).toList();
     }
 
     @Override

@@ -8,22 +8,18 @@ import java.util.function.Supplier;
 /// Keeps a hold on a volatile cluster's lock, and on one node's own lock of the same name. Thread-safe.
 ///
 /// A client with one address takes only the node's lock if it is of an earlier release, or while the node knows of no cluster. Whoever may
-/// meet such a client takes both.
+/// meet such a client takes both, and loses its hold with either.
 public final class JointHold implements Hold {
     private final Hold atNode;
     private final Hold inCluster;
-    private final boolean needsNode;
 
-    private JointHold(Hold atNode, Hold inCluster, boolean needsNode) {
+    private JointHold(Hold atNode, Hold inCluster) {
         this.atNode = atNode;
         this.inCluster = inCluster;
-        this.needsNode = needsNode;
     }
 
     /// Attempts the cluster's lock while the caller holds the node's lock. If the attempt fails, it releases the node's lock.
-    ///
-    /// @param needsNode whether the hold is lost with the node's lock
-    public static Optional<Hold> begin(Hold atNode, boolean needsNode, Supplier<Optional<? extends Hold>> attempt) {
+    public static Optional<Hold> begin(Hold atNode, Supplier<Optional<? extends Hold>> attempt) {
         Optional<? extends Hold> inCluster = Optional.empty();
         try {
             inCluster = attempt.get();
@@ -33,11 +29,9 @@ public final class JointHold implements Hold {
             }
         }
         return inCluster.map(other -> {
-            if (needsNode) {
-                CompletableFuture<Void> _ = atNode.whenLost().thenRun(other::lose);
-            }
+            CompletableFuture<Void> _ = atNode.whenLost().thenRun(other::lose);
             CompletableFuture<Void> _ = other.whenLost().thenRun(atNode::lose);
-            return new JointHold(atNode, other, needsNode);
+            return new JointHold(atNode, other);
         });
     }
 
@@ -48,7 +42,7 @@ public final class JointHold implements Hold {
 
     @Override
     public boolean isKept() {
-        return (!needsNode || atNode.isKept()) && inCluster.isKept();
+        return atNode.isKept() && inCluster.isKept();
     }
 
     @Override
@@ -65,6 +59,6 @@ public final class JointHold implements Hold {
     @Override
     public boolean end() {
         boolean wasKept = inCluster.end();
-        return (atNode.end() || !needsNode) && wasKept;
+        return atNode.end() && wasKept;
     }
 }

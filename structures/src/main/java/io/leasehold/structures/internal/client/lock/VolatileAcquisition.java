@@ -1,6 +1,5 @@
 package io.leasehold.structures.internal.client.lock;
 
-import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -103,17 +102,26 @@ public final class VolatileAcquisition {
         }
         Supplier<Optional<? extends Hold>> rest = () -> attemptInCluster(all, nodes.subList(1, nodes.size()), timeout, isCancelled);
         if (!opener.session().isOfCluster() && opener.session().nodes().contains(nodes.getFirst())) {
-            return attemptUnreplicated(opener, timeout, isCancelled).flatMap(held -> JointHold.begin(held, true, rest));
+            return attemptUnreplicated(opener, timeout, isCancelled).flatMap(held -> JointHold.begin(held, rest));
         }
+        int node = nodes.getFirst();
         Optional<Optional<NodeHold>> response = persistently(isCancelled, () -> {
-            try {
-                return Optional.of(atNode.attempt(all.session().successor(Duration.ZERO).on(nodes.getFirst()), timeout));
-            } catch (NodeUnavailableException | OutcomeUnknownException | CapacityException _) {
-                // The cluster's lock must not depend on each node being up and having room.
+            // The node may have been discarded meanwhile, have become clear, or have responded with a higher number.
+            if (!all.session().roster().nodesWithOwnLocks().contains(node)) {
                 return Optional.empty();
             }
+            try {
+                return Optional.of(atNode.attempt(all.session().successor(Duration.ZERO).on(node), timeout));
+            } catch (NodeUnavailableException e) {
+                throw Opener.undecided(node, "a holder of this lock", e);
+            }
         });
-        return response.isEmpty() ? rest.get() : response.get().flatMap(held -> JointHold.begin(held, false, rest));
+        if (response.isPresent()) {
+            return response.get().flatMap(held -> JointHold.begin(held, rest));
+        }
+        return isCancelled.getAsBoolean() ? Optional.empty() : attemptInCluster(all, Stream.concat(nodes.stream(),
+                all.session().roster().nodesWithOwnLocks().stream()).filter(later -> later > node).distinct().sorted().toList(),
+                timeout, isCancelled);
     }
 
     private Optional<NodeHold> attemptUnreplicated(Opener home, Duration timeout, BooleanSupplier isCancelled) {

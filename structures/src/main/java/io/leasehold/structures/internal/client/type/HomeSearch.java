@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// Finds out whether an unreplicated name is the cluster's, or was created at a node before that knew its cluster. Clients with a list and
 /// with one address come to the same result, unless the name exists twice already.
@@ -30,7 +31,7 @@ record HomeSearch(Opener client, AccessPolicy.Kind kind, String name, TimeLimit 
             return client.referTo(client.session());
         }
         Opener all = cluster.or(() -> client.cluster(opening(), timeout)).orElseThrow(() -> new IllegalStateException("'" + name
-                + "' is a name of a cluster whose other nodes this one does not know. List all nodes, start them with --conf, or run"
+                + "' is a name of a cluster whose other nodes this one does not know. List all nodes, start them with --members, or run"
                 + " `leasehold rebalance` with all addresses"));
         if (!isAtNamedNode(all)) {
             return inCluster(all);
@@ -82,11 +83,18 @@ record HomeSearch(Opener client, AccessPolicy.Kind kind, String name, TimeLimit 
     }
 
     private boolean isOwner(Session now, int node) {
+        // A silent node cannot change what a name means that the cluster has, and only a creation could give the name a second meaning.
+        BooleanSupplier canDoWithout = () -> !claims || Opener.has(now, kind, name);
+        if (!now.roster().seemsWell(node) && canDoWithout.getAsBoolean()) {
+            return false;
+        }
         try {
             return claims ? now.on(node).claim(kind, name, true) : Opener.has(now.on(node), kind, name);
-        } catch (NodeUnavailableException | OutcomeUnknownException _) {
-            // A node that is down must not keep the cluster from opening names.
-            return false;
+        } catch (NodeUnavailableException | OutcomeUnknownException e) {
+            if (canDoWithout.getAsBoolean()) {
+                return false;
+            }
+            throw e instanceof NodeUnavailableException silence ? Opener.undecided(node, "a structure of this name", silence) : e;
         }
     }
 

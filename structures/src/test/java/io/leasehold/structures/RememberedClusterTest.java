@@ -1,0 +1,100 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.NodeMain;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.testsupport.Jvm;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Volatile nodes in processes, whose membership is stated or remembered.
+@Timeout(180)
+@Tag("system")
+@SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
+final class RememberedClusterTest {
+    @AutoClose
+    private final TestCluster cluster = TestCluster.inMemory(3);
+    @TempDir
+    Path directory;
+
+    private void runWith(String... arguments) {
+        cluster.inProcesses(_ -> Jvm.of(NodeMain.class).shortLived().arguments(List.of("--state-dir", directory)).arguments(arguments));
+    }
+
+    private static RemoteHashMap<Integer, String> map(Leasehold client) {
+        return client.map("m", Codec.INT, Codec.UTF_8).open();
+    }
+
+    private static void assertOneMapAndOneLock(Leasehold first, Leasehold second) {
+        map(first).put(1, "one");
+        assertThat(map(second)).containsEntry(1, "one");
+        first.lock("l").lock();
+        assertThat(second.lock("l").tryLock()).as("a second holder").isFalse();
+    }
+
+    @Test
+    void statedMembersAreOneCluster_andOneMayBeDownFromTheStart() {
+        runWith("--members", cluster.list());
+        cluster.start(0, 1);
+        assertOneMapAndOneLock(cluster.client(1), cluster.client(0));
+        assertThat(cluster.connect().lock("other").tryLock()).isTrue();
+    }
+
+    @Test
+    void nodesThatAllRestartAreStillOneCluster() {
+        runWith();
+        cluster.start(0, 1);
+        Leasehold listed = cluster.client(0, 1);
+        assertThat(listed.describe("m")).isEmpty();
+        cluster.kill(0, 1);
+        cluster.start(0, 1);
+        assertOneMapAndOneLock(cluster.client(1), cluster.client(0, 1));
+    }
+
+    @Test
+    void aNodeThatRestartsOutOfReachDoesNotActAlone_andTheErrorNamesItsFile() {
+        runWith();
+        try (Leasehold listed = cluster.startAll().connect()) {
+            assertThat(listed.describe("m")).isEmpty();
+        }
+        cluster.kill(0, 1, 2);
+        cluster.start(2);
+        Leasehold single = cluster.client(2);
+        Duration timeout = Duration.ofMillis(300);
+        String file = "node-*-" + cluster.node(2).port();
+        assertThatThrownBy(single.lockBuilder("l").timeout(timeout).open()::lock).isInstanceOf(NodeUnavailableException.class)
+                .hasMessageContaining(file);
+        assertThatThrownBy(single.map("m", Codec.INT, Codec.UTF_8).timeout(timeout)::open).isInstanceOf(NodeUnavailableException.class)
+                .hasMessageContaining(file);
+    }
+
+    @Test
+    void statedMembersWinOverTheFile_andADrainedNodeForgets() throws IOException {
+        runWith();
+        cluster.start(0, 1);
+        cluster.operator(0, 1).rebalance();
+        Path ofSecond = directory.resolve("node-1-127.0.0.1-" + cluster.node(1).port());
+        assertThat(Files.readString(ofSecond)).contains(cluster.list(0));
+        Path ofFirst = directory.resolve("node-0-127.0.0.1-" + cluster.node(0).port());
+        String stale = Files.readString(ofFirst);
+        cluster.operator(0, 1).drain(1, false);
+        assertThat(Files.readString(ofSecond)).doesNotContain("peer");
+
+        cluster.kill(0, 1);
+        Files.writeString(ofFirst, stale);
+        runWith("--members", cluster.list(0));
+        cluster.start(0);
+        assertThat(cluster.client(0).session().hasPeers()).isFalse();
+    }
+}
