@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -207,12 +208,23 @@ final class RaftRpcHandler {
             throw new IOException("this replica of group " + group + " has stopped");
         }
         awaitAppends();
+        awaitMembers();
         replica.promises().expectMembers(request.getLastRaftConfigurationLogEntryProto());
         InstallSnapshotReplyProto reply = replica.snapshots().receive(request.getSnapshotChunk(), () -> server.installSnapshot(request));
         if (reply.getServerReply().getSuccess()) {
             replica.promises().keepTerm(request.getLeaderTerm());
         }
         return reply;
+    }
+
+    /// Ratis writes the file of members for a piece of a snapshot, and on another thread for each configuration that it applies. Both use
+    /// the same draft without a lock, so a piece waits until no committed configuration is left to apply.
+    private void awaitMembers() throws IOException {
+        long index = Math.min(division.getRaftLog().getLastCommittedIndex(), division.getRaftConf().getLogEntryIndex());
+        BooleanSupplier isApplied = () -> division.getInfo().getLastAppliedIndex() >= index;
+        if (!replica.watch(isApplied, node.timeouts().append()).join() && !isApplied.getAsBoolean()) {
+            throw new IOException("group " + group + " is still applying earlier entries");
+        }
     }
 
     /// Waits for the piece of a snapshot that is being stored, and takes no more. The caller may then check or delete the files.

@@ -261,7 +261,7 @@ public final class Replica extends BaseStateMachine {
         } finally {
             lock.unlock();
         }
-        watches.under(group).forEach(watch -> check(watch.request(), watch.response()));
+        checkWatches();
         return CompletableFuture.completedFuture(new Applied(new AtomicReference<>(answers)));
     }
 
@@ -291,6 +291,7 @@ public final class Replica extends BaseStateMachine {
         if (!isStopped) {
             promises().beforeApply(TermIndex.valueOf(term, index));
             super.notifyTermIndexUpdated(term, index);
+            checkWatches();
         }
     }
 
@@ -304,6 +305,10 @@ public final class Replica extends BaseStateMachine {
         CompletableFuture<Boolean> ready = watches.park(condition, List.of(group), timeout.toNanos(), false);
         check(condition, ready);
         return ready;
+    }
+
+    private void checkWatches() {
+        watches.under(group).forEach(watch -> check(watch.request(), watch.response()));
     }
 
     private static void check(BooleanSupplier condition, CompletableFuture<Boolean> ready) {

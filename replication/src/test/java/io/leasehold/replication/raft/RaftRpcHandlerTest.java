@@ -37,6 +37,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
@@ -468,6 +469,27 @@ final class RaftRpcHandlerTest {
                         .setTermIndex(TermIndex.valueOf(1, 9).toProto()).setDone(isLast)
                         .addFileChunks(FileChunkProto.newBuilder().setFilename("sm/snapshot.1_9").setDone(isLast)
                                 .setData(ByteString.copyFromUtf8("rotten")).setFileDigest(ByteString.copyFrom(new byte[16]))));
+    }
+
+    /// Both would write the file of members through the same draft, and so stop the node or leave the older members there.
+    @Test
+    void aPieceOfASnapshotWaitsUntilTheCommittedMembersAreApplied() throws IOException {
+        disk.countDown();
+        ReentrantLock applier = (ReentrantLock) fieldOf(groups.proposer(GROUP).replica(), "lock");
+        CompletableFuture<byte[]> stored;
+        applier.lock();
+        try {
+            assertAcknowledged(append(1, 0, List.of(ByteString.copyFrom(new Entry(1, 1, 0, List.of()).encode()))));
+            assertAcknowledged(send(Transport.APPEND, AppendEntriesRequestProto.newBuilder().setServerRequest(from(1)).setLeaderTerm(1)
+                    .setLeaderCommit(1).setPreviousLog(TermIndex.valueOf(1, 0).toProto())
+                    .addEntries(changeTo(FOUNDERS).toBuilder().setIndex(1)).build()));
+            stored = CompletableFuture.supplyAsync(() -> send(Transport.SNAPSHOT, piece("a", false).build()).join(),
+                    Thread::startVirtualThread);
+            assertThat(stored.copy()).failsWithin(EARLY).withThrowableOfType(TimeoutException.class);
+        } finally {
+            applier.unlock();
+        }
+        assertThat(stored).succeedsWithin(LONG);
     }
 
     /// A leader that steps down first closes its limit of requests. Ratis then drops the request of an entry that it applies just then.
