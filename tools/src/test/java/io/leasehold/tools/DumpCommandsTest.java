@@ -377,6 +377,10 @@ final class DumpCommandsTest {
         Printed refusal = stale.run("restore", "--replace", directory.resolve("whole"));
         assertThat(refusal.code()).as("%s", refusal).isEqualTo(1);
         assertThat(refusal.err()).contains("it has changed nothing", "node 1 may have a holder");
-        assertThat(right.ok("get", "own", "key").toString()).contains("value");
+        try (MemoryNode second = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withNode(1))) {
+            refusal = new Shell(node.address() + "," + second.address()).run("restore", "--replace", directory.resolve("whole"));
+            assertThat(refusal.code()).as("%s", refusal).isEqualTo(1);
+            assertThat(refusal.err()).contains("node 0 has 'own'", "nothing has changed");
+        }
     }
 }
