@@ -18,8 +18,10 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.client.map.change to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.engine to io.leasehold.replication;
     exports io.leasehold.structures.internal.client.map.replicated to io.leasehold.replication;
+    exports io.leasehold.structures.internal.format.machine to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.cache to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.holds to io.leasehold.replication;
+    exports io.leasehold.structures.internal.node.machine to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.map to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.work to io.leasehold.replication;
     exports io.leasehold.structures.internal.object to io.leasehold.replication;
@@ -30,9 +32,5 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 
     provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.node.provider.StructureProvider;
-    provides io.leasehold.structures.ObjectType with io.leasehold.structures.internal.object.SortedMapType,
-            io.leasehold.structures.internal.object.FencedMapType,
-            io.leasehold.structures.internal.object.GraphType,
-            io.leasehold.structures.internal.object.PriorityQueueType,
-            io.leasehold.structures.internal.node.work.WorkObjectType;
+    uses io.leasehold.structures.ObjectType;
 }

@@ -1,7 +1,7 @@
 package io.leasehold.replication.raft;
 
-import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.replication.state.Tables;
+import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;

@@ -2,12 +2,13 @@ package io.leasehold.replication.state;
 
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Purpose;
-import io.leasehold.replication.objects.Chunks;
-import io.leasehold.replication.objects.Instance;
-import io.leasehold.replication.objects.ObjectHost;
-import io.leasehold.replication.objects.SupervisedSnapshot;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
+import io.leasehold.structures.internal.node.machine.Chunks;
+import io.leasehold.structures.internal.node.machine.Instance;
+import io.leasehold.structures.internal.node.machine.ObjectHost;
+import io.leasehold.structures.internal.node.machine.SupervisedSnapshot;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -348,7 +349,7 @@ public final class ObjectReplicaState extends ReplicaState {
         Instance<?, ?, ?> running = instance;
         try {
             if (running != null) {
-                running.configure(spec());
+                running.configure(MachineSettings.of(spec()));
             }
         } catch (ExecutionException e) {
             suspend("entry " + now.index + " of its log failed", e.getCause());
@@ -358,7 +359,7 @@ public final class ObjectReplicaState extends ReplicaState {
     @Override
     public boolean isReady(boolean isSecond) {
         Instance<?, ?, ?> running = instance;
-        return running == null || running.isReady(isSecond);
+        return running == null || running.readyMicros(isSecond) == 0;
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.leasehold.replication.state;
 
-import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.internal.backup.ExportWriter;
+import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;

@@ -3,7 +3,7 @@ package io.leasehold.replication.state;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
-import io.leasehold.replication.objects.ObjectHost;
+import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;

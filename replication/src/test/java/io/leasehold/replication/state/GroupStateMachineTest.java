@@ -3,8 +3,8 @@ package io.leasehold.replication.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Ints;
-import io.leasehold.replication.objects.ObjectHost;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;

@@ -15,7 +15,7 @@ import java.util.Objects;
 
 /// Implements a sorted map that only its owner changes, which keeps a replicated arena. The empty key holds the *stamp* of the owner's last
 /// change, `token:u64 sequence:u64`. The token fences a former owner, and the sequence a change that its owner has given up.
-public final class FencedMapType implements LibraryType<SortedEntries, FencedMapType.Fenced, SortedResult> {
+public final class FencedMapType implements Machine<SortedEntries, FencedMapType.Fenced, SortedResult> {
     public static final String NAME = "leasehold/arena/1";
 
     public static final byte[] STAMP_KEY = {};
@@ -35,7 +35,7 @@ public final class FencedMapType implements LibraryType<SortedEntries, FencedMap
     public record Fenced(long token, long sequence, byte[] ousted, SortedOperation operation) {
     }
 
-    /// For the service loader.
+    /// For the host and the handles.
     public FencedMapType() {
     }
 

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /// Implements graphs as replicated objects. A snapshot is that of [SortedEntries] with a key `length:u16 from 0:u8 to` for each direction
 /// of an edge.
-public final class GraphType implements LibraryType<GraphType.State, KeyedOperation<GraphType.Verb>, SortedResult> {
+public final class GraphType implements Machine<GraphType.State, KeyedOperation<GraphType.Verb>, SortedResult> {
     public static final String NAME = "leasehold/graph/1";
 
     private static final Codec<KeyedOperation<Verb>> OPERATIONS =
@@ -80,7 +80,7 @@ public final class GraphType implements LibraryType<GraphType.State, KeyedOperat
         }
     }
 
-    /// For the service loader.
+    /// For the host and the handles.
     public GraphType() {
     }
 

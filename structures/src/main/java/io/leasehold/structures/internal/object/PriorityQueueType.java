@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Implements priority queues as replicated objects. A snapshot is that of [SortedEntries] whose keys are `(priority xor 2^63 - 1):u64
 /// element`.
-public final class PriorityQueueType implements LibraryType<PriorityQueueType.State, KeyedOperation<PriorityQueueType.Verb>, SortedResult> {
+public final class PriorityQueueType implements Machine<PriorityQueueType.State, KeyedOperation<PriorityQueueType.Verb>, SortedResult> {
     public static final String NAME = "leasehold/priority-queue/1";
 
     private static final Codec<KeyedOperation<Verb>> OPERATIONS =
@@ -83,7 +83,7 @@ public final class PriorityQueueType implements LibraryType<PriorityQueueType.St
         }
     }
 
-    /// For the service loader.
+    /// For the host and the handles.
     public PriorityQueueType() {
     }
 

@@ -11,8 +11,8 @@ import java.io.DataInput;
 import java.io.IOException;
 
 /// Implements sorted maps as replicated objects. Nodes find it like a user's own.
-public final class SortedMapType implements LibraryType<SortedEntries, SortedOperation, SortedResult> {
-    /// For the service loader.
+public final class SortedMapType implements Machine<SortedEntries, SortedOperation, SortedResult> {
+    /// For the host and the handles.
     public SortedMapType() {
     }
 

@@ -5,6 +5,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
@@ -31,7 +32,11 @@ public final class ElementShape {
 
     /// Whether a structure with these settings has stored the codec's shape.
     public static boolean isStored(Spec settings, Codec<?> codec) {
-        return codec instanceof EvolvingCodec evolving && settings.capacity() != 0 && settings.capacity() == evolving.shapeDigest();
+        return codec instanceof EvolvingCodec evolving && digestIn(settings) != 0 && digestIn(settings) == evolving.shapeDigest();
+    }
+
+    private static long digestIn(Spec spec) {
+        return MachineSettings.of(spec).shapeDigest();
     }
 
     /// Throws [IllegalArgumentException] if the structure has had another shape, and otherwise has it store this one.
@@ -41,11 +46,11 @@ public final class ElementShape {
         if (!(codec instanceof EvolvingCodec evolving)) {
             return;
         }
-        long digest = store.settings().read(true).capacity();
+        long digest = digestIn(store.settings().read(true));
         byte[] sample = ArrayCodec.encode(type.operations(), new KeyedOperation<>(verb, Edit.NOTHING, Edit.NOTHING, SAMPLE_ELEMENTS));
         boolean fits = digest != 0 || elementsOf(store, sample).allMatch(bytes -> isOfShape(codec, bytes));
         if (digest == 0 && fits) {
-            digest = store.settings().offer(new Operation.Configure(evolving.shapeDigest(), 0, 0)).capacity();
+            digest = digestIn(store.settings().offer(new Operation.Configure(evolving.shapeDigest(), 0, 0)));
         }
         Preconditions.checkArgument(fits && (digest == 0 || digest == evolving.shapeDigest()), "'%s' holds records of '%s' with other"
                 + " components, and this release would not find them. Copy them into a new structure, or use an id for an element",

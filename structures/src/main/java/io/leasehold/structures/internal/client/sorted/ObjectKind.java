@@ -12,7 +12,7 @@ import java.util.Optional;
 /// Recognises a kind of structure that the catalogue and a dump take for an object, because 0.2.0 can read neither with a further
 /// [Spec.Kind].
 ///
-/// @param typeName that of its [LibraryType]
+/// @param typeName that of its [Machine]
 public record ObjectKind(String name, String typeName) implements StructureType {
     public static final ObjectKind PRIORITY_QUEUE = new ObjectKind("priority-queue", PriorityQueueType.NAME);
     public static final ObjectKind GRAPH = new ObjectKind("graph", GraphType.NAME);

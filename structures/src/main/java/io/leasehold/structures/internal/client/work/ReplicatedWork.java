@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.work;
 
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
@@ -81,7 +82,7 @@ final class ReplicatedWork implements WorkStore {
 
     @Override
     public WorkShape shape() {
-        return WorkShape.of(object.settings().read(true));
+        return WorkShape.of(MachineSettings.of(object.settings().read(true)));
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.HeapType;
 import io.leasehold.structures.internal.client.type.Heaps;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.memory.Memory;
@@ -104,7 +105,7 @@ public record WorkQueueType(String name, Root root) implements HeapType {
     @Override
     public Optional<Description> recognise(Spec spec) {
         try {
-            return spec.isWorkQueue() ? Optional.of(describe(spec.name(), WorkShape.of(spec))) : Optional.empty();
+            return spec.isWorkQueue() ? Optional.of(describe(spec.name(), WorkShape.of(MachineSettings.of(spec)))) : Optional.empty();
         } catch (IllegalArgumentException _) {
             // A client has made the spec up. It can still be listed and destroyed as an object.
             return Optional.empty();

@@ -1,10 +1,10 @@
 package io.leasehold.structures.internal.format.work;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.CodecName;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -62,9 +62,8 @@ public record WorkShape(String codec, long capacity, long visibilityMicros, int 
         return Duration.of(visibilityMicros, ChronoUnit.MICROS);
     }
 
-    /// See [Spec#isWorkQueue].
-    public static WorkShape of(Spec spec) {
-        return new WorkShape(spec.codecs().get(1), spec.capacity(), spec.visibilityMicros(), Integer.parseInt(spec.codecs().get(2)));
+    public static WorkShape of(MachineSettings settings) {
+        return new WorkShape(settings.codec(), settings.capacity(), settings.visibilityMicros(), settings.maxDeliveries());
     }
 
     public static WorkShape decode(Decoder in) {

@@ -2,7 +2,7 @@ package io.leasehold.structures.internal.node.work;
 
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.format.work.WorkShape;
-import io.leasehold.structures.internal.object.LibraryType;
+import io.leasehold.structures.internal.object.Machine;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -10,12 +10,13 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.io.DataInput;
 import java.io.IOException;
+import java.util.Optional;
 
-/// Runs a [WorkState] on the replicas of a group.
+/// Makes a machine of a [WorkState].
 ///
 /// The catalogue lists a work queue as an object, because 0.2.0 cannot read a further kind.
-public final class WorkObjectType implements LibraryType<WorkState, WorkOperation, WorkResult>, TimedState.Factory<WorkState> {
-    /// For the service loader.
+public final class WorkObjectType implements Machine<WorkState, WorkOperation, WorkResult> {
+    /// For the host.
     public WorkObjectType() {
     }
 
@@ -40,8 +41,41 @@ public final class WorkObjectType implements LibraryType<WorkState, WorkOperatio
     }
 
     @Override
-    public WorkState create(Spec spec) {
-        return new WorkState(WorkShape.of(spec));
+    public WorkState start(Context context, long firstId) {
+        return new WorkState(WorkShape.of(context.settings()), firstId);
+    }
+
+    @Override
+    public void advance(WorkState state, Context context) {
+        state.advance(context.timeMicros());
+        if (context.isUpgraded()) {
+            state.followCurrentRules();
+        }
+    }
+
+    @Override
+    public void configure(WorkState state, Context context) {
+        state.configure(WorkShape.of(context.settings()));
+    }
+
+    @Override
+    public long dueMicros(WorkState state) {
+        return state.dueMicros();
+    }
+
+    @Override
+    public long readyMicros(WorkState state, boolean isDead) {
+        return state.readyMicros(isDead);
+    }
+
+    @Override
+    public long growthBytes(WorkOperation operation, int lengthBytes) {
+        return WorkState.growthBytes(operation);
+    }
+
+    @Override
+    public Optional<Iterable<byte[]>> export(WorkState state) {
+        return Optional.of(state.export());
     }
 
     @Override

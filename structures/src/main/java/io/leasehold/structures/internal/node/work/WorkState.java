@@ -10,7 +10,6 @@ import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.io.DataInput;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// job      = id:i64 dueMicros:i64 receipt:i64 deliveries:i32 death:u8 isReady:u8 length:i32 byte* [reason:text]
 /// ```
 /// `death` is 1 for a dead letter, and 2 for one with a reason.
-public final class WorkState implements TimedState {
+public final class WorkState {
     /// A job, the header of its array, and its entries in up to three trees.
     private static final int JOB_BYTES = 240;
     /// Any number of jobs can fall due at once, and the node must not stall. This belongs to the format of a log.
@@ -114,11 +113,6 @@ public final class WorkState implements TimedState {
         return shape;
     }
 
-    @Override
-    public void configure(Spec spec) {
-        configure(WorkShape.of(spec));
-    }
-
     /// A job that has had as many deliveries as are allowed from now on is a dead letter, unless a consumer still acknowledges it.
     void configure(WorkShape next) {
         int fewest = Math.min(shape.maxDeliveries(), next.maxDeliveries());
@@ -186,16 +180,14 @@ public final class WorkState implements TimedState {
         put(new Job(job.id, nowMicros + micros, receipt, deliveries, job.isDead, false, job.bytes, job.reason));
     }
 
-    @Override
-    public void advance(long timeMicros) {
+    void advance(long timeMicros) {
         nowMicros = Math.max(nowMicros, timeMicros);
         promote(live, ADVANCE_MAX);
         promote(dead, ADVANCE_MAX);
     }
 
     /// Ids that follow the time do not come back after a restore.
-    @Override
-    public void followCurrentRules() {
+    void followCurrentRules() {
         nextId = Math.max(nextId, nowMicros);
         deliversReturnsAlone = true;
     }
@@ -207,13 +199,11 @@ public final class WorkState implements TimedState {
         }
     }
 
-    @Override
-    public long dueMicros() {
+    long dueMicros() {
         return Math.min(live.dueMicros(), dead.dueMicros());
     }
 
-    @Override
-    public boolean isReady(boolean isDead) {
+    boolean isReady(boolean isDead) {
         return !line(isDead).ready.isEmpty();
     }
 
@@ -349,8 +339,7 @@ public final class WorkState implements TimedState {
                 job.bytes.joined(), job.reason);
     }
 
-    @Override
-    public Iterable<byte[]> export() {
+    Iterable<byte[]> export() {
         // The dates are those of the log, and the reader of the export turns them into those of its clock.
         long logMicros = nowMicros;
         return Iterables.transform(List.copyOf(jobs.values()), job -> elementOf(job, logMicros).toPiece(logMicros));

@@ -1,4 +1,4 @@
-package io.leasehold.replication.objects;
+package io.leasehold.structures.internal.node.machine;
 
 import io.leasehold.structures.ObjectType;
 import java.io.BufferedOutputStream;

@@ -1,4 +1,4 @@
-package io.leasehold.replication.objects;
+package io.leasehold.structures.internal.node.machine;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;

@@ -1,4 +1,4 @@
-package io.leasehold.replication.objects;
+package io.leasehold.structures.internal.node.machine;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.Preconditions;
@@ -6,8 +6,8 @@ import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectType;
-import io.leasehold.structures.internal.node.work.TimedState;
-import io.leasehold.structures.internal.object.LibraryType;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
+import io.leasehold.structures.internal.object.Machine;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/// One replica's state of an object, with the code that works on it. One thread at a time applies and captures, and any may query.
+/// One node's state of a machine, with the code that works on it. One thread at a time applies and captures, and any may query.
 ///
 /// An exception from an operation is its result, since all replicas meet it at the same point. An `Error` or a stall depends on the JVM,
 /// and comes out as an [ExecutionException]. The state is then unknown, and serves nobody any more.
@@ -44,7 +44,7 @@ public final class Instance<S, O, R> {
     private static final long PARALLEL_NANOS_MIN = 20_000;
     private static final int AVERAGED_ENTRIES = 16;
 
-    private final ObjectType<S, O, R> type;
+    private final Machine<S, O, R> type;
     private final Codec<O> operations;
     private final Codec<R> results;
     private final S state;
@@ -59,40 +59,48 @@ public final class Instance<S, O, R> {
     private volatile boolean isAbandoned;
     /// Completes when the type is done with the last snapshot. No other is captured before, so code that hangs keeps only one thread.
     private volatile CompletableFuture<?> lastSnapshot = CompletableFuture.completedFuture(true);
-    private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, true, true);
+    private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, 0, 0);
+    private Machine.Context context;
 
-    /// What a [TimedState] said after the last entry, for other threads.
-    private record Outlook(long dueMicros, boolean isFirstReady, boolean isSecondReady) {
+    /// What the machine said after the last entry, for other threads.
+    private record Outlook(long dueMicros, long firstReadyMicros, long secondReadyMicros) {
     }
 
     /// An operation, and its place among those of the entry.
     private record Step<O>(int index, O operation) {
     }
 
-    private Instance(ObjectType<S, O, R> type, S state, ObjectWorkers workers) {
+    private Instance(Machine<S, O, R> type, S state, Machine.Context context, ObjectWorkers workers) {
+        this.context = context;
         this.type = type;
         this.state = state;
         this.workers = workers;
         operations = type.operations();
         results = type.results();
-        changeNanos = type instanceof LibraryType ? 0 : 100 * PARALLEL_NANOS_MIN;
+        changeNanos = type.isBounded() ? 0 : 100 * PARALLEL_NANOS_MIN;
         measure();
     }
 
     /// A new object of a type that the host has.
     public static Instance<?, ?, ?> create(ObjectHost host, Spec spec) throws ExecutionException {
-        return host.workers().<Instance<?, ?, ?>>supervise(() -> create(host.typeOf(spec), spec, host.workers()), () -> 0);
+        return create(host, ObjectWorkers.runHere(() -> MachineSettings.of(spec)), 0);
     }
 
-    @SuppressWarnings("unchecked") // A type is the factory of its own states.
-    private static <S, O, R> Instance<S, O, R> create(ObjectType<S, O, R> type, Spec spec, ObjectWorkers workers) {
-        return new Instance<>(type, type instanceof TimedState.Factory<?> factory ? (S) factory.create(spec) : type.create(), workers);
+    /// See [Machine#start].
+    static Instance<?, ?, ?> create(ObjectHost host, MachineSettings settings, long firstId) throws ExecutionException {
+        Machine<?, ?, ?> type = host.typeOf(settings.type());
+        Callable<Instance<?, ?, ?>> start = () -> start(type, new Machine.Context(settings, 0, false), firstId, host.workers());
+        return type.isBounded() ? ObjectWorkers.runHere(start) : host.workers().supervise(start, () -> 0);
+    }
+
+    private static <S, O, R> Instance<S, O, R> start(Machine<S, O, R> type, Machine.Context context, long firstId, ObjectWorkers workers) {
+        return new Instance<>(type, type.start(context, firstId), context, workers);
     }
 
     /// Another instance of the same type, with the state of a snapshot. It waits only while the type goes on reading, and the type has no
     /// access to `stored` afterwards.
     public Instance<?, ?, ?> restore(Chunks stored) throws ExecutionException {
-        if (type instanceof LibraryType) {
+        if (type.isBounded()) {
             return ObjectWorkers.runHere(() -> read(stored));
         }
         AtomicLong readBytes = new AtomicLong();
@@ -112,7 +120,7 @@ public final class Instance<S, O, R> {
     }
 
     private Instance<S, O, R> read(Chunks chunks) throws IOException {
-        Instance<S, O, R> restored = new Instance<>(type, type.restore(new DataInputStream(chunks)), workers);
+        Instance<S, O, R> restored = new Instance<>(type, type.restore(new DataInputStream(chunks)), context, workers);
         long unread = chunks.skipRest();
         Preconditions.checkState(unread == 0, "its type has left %s bytes of the snapshot unread", unread);
         return restored;
@@ -121,8 +129,8 @@ public final class Instance<S, O, R> {
     /// About what a state from these pieces would take, alike on all replicas.
     public long sizeAfterRestore(List<byte[]> pieces) throws ExecutionException {
         AtomicInteger next = new AtomicInteger();
-        return type instanceof LibraryType<?, ?, ?> known
-                ? workers.supervise(() -> known.sizeOf(new DataInputStream(chunksOf(pieces, next))), next::get)
+        return type.isBounded()
+                ? workers.supervise(() -> type.sizeOf(new DataInputStream(chunksOf(pieces, next))), next::get)
                 : pieces.stream().mapToLong(piece -> piece.length).sum();
     }
 
@@ -138,9 +146,7 @@ public final class Instance<S, O, R> {
     private void measure() {
         // An absurd estimate must not overflow the node's sums.
         sizeBytes = Math.clamp(type.sizeBytes(state), 0, 1L << 44);
-        if (state instanceof TimedState timed) {
-            outlook = new Outlook(timed.dueMicros(), timed.isReady(false), timed.isReady(true));
-        }
+        outlook = new Outlook(type.dueMicros(state), type.readyMicros(state, false), type.readyMicros(state, true));
     }
 
     /// From when [#apply] has something to do even without operations.
@@ -148,14 +154,14 @@ public final class Instance<S, O, R> {
         return outlook.dueMicros;
     }
 
-    /// See [TimedState#isReady].
-    public boolean isReady(boolean isSecond) {
-        return isSecond ? outlook.isSecondReady : outlook.isFirstReady;
+    /// See [Machine#readyMicros].
+    public long readyMicros(boolean isSecond) {
+        return isSecond ? outlook.secondReadyMicros : outlook.firstReadyMicros;
     }
 
     /// Captures the pieces of a dump, unless that holds the object's snapshot.
     public Optional<Iterable<byte[]>> export() {
-        return state instanceof TimedState timed ? Optional.of(timed.export()) : Optional.empty();
+        return type.export(state);
     }
 
     /// Applies operations with the outcome that they would have in the given order.
@@ -171,12 +177,7 @@ public final class Instance<S, O, R> {
                 isBlocked.set(true);
                 schedule.beginEntry(new ArrayList<>(Lists.transform(steps, Step::operation)));
                 isBlocked.set(false);
-                if (state instanceof TimedState timed) {
-                    timed.advance(timeMicros);
-                    if (isUpgraded) {
-                        timed.followCurrentRules();
-                    }
-                }
+                advance(timeMicros, isUpgraded);
                 run(steps, answers);
                 measure();
                 return List.of(answers);
@@ -188,18 +189,24 @@ public final class Instance<S, O, R> {
                 schedule.endEntry();
             }
         };
-        return type instanceof LibraryType ? ObjectWorkers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
+        return type.isBounded() ? ObjectWorkers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
     }
 
-    /// Gives a [TimedState] the settings of a spec that has changed.
-    public void configure(Spec spec) throws ExecutionException {
-        if (state instanceof TimedState timed) {
-            Spec _ = ObjectWorkers.runHere(() -> {
+    private void advance(long timeMicros, boolean isUpgraded) {
+        context = new Machine.Context(context.settings(), timeMicros, isUpgraded);
+        type.advance(state, context);
+    }
+
+    /// Gives the machine settings that have changed. A user's type has none, and a query of it may never let a change in.
+    public void configure(MachineSettings settings) throws ExecutionException {
+        if (type.isBounded()) {
+            context = new Machine.Context(settings, context.timeMicros(), context.isUpgraded());
+            S _ = ObjectWorkers.runHere(() -> {
                 schedule.beginEntry(List.of());
                 try {
-                    timed.configure(spec);
+                    type.configure(state, context);
                     measure();
-                    return spec;
+                    return state;
                 } finally {
                     schedule.endEntry();
                 }
@@ -299,7 +306,7 @@ public final class Instance<S, O, R> {
     /// Runs a query, in the background unless it is the library's and need not wait. The answer is `Unsure` if the client should ask again.
     /// One that is cancelled in time does not run.
     public CompletableFuture<NodeAnswer> query(byte[] request) {
-        NodeAnswer answer = type instanceof LibraryType ? query(request, Duration.ZERO) : new NodeAnswer.Unsure();
+        NodeAnswer answer = type.isBounded() ? query(request, Duration.ZERO) : new NodeAnswer.Unsure();
         return answer instanceof NodeAnswer.Unsure ? CompletableFuture.supplyAsync(() -> query(request, QUERY_WAIT), queries)
                 : CompletableFuture.completedFuture(answer);
     }

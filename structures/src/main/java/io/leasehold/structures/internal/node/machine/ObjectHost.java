@@ -1,8 +1,13 @@
-package io.leasehold.replication.objects;
+package io.leasehold.structures.internal.node.machine;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.ObjectType;
-import io.leasehold.structures.internal.object.LibraryType;
+import io.leasehold.structures.internal.node.work.WorkObjectType;
+import io.leasehold.structures.internal.object.FencedMapType;
+import io.leasehold.structures.internal.object.GraphType;
+import io.leasehold.structures.internal.object.Machine;
+import io.leasehold.structures.internal.object.PriorityQueueType;
+import io.leasehold.structures.internal.object.SortedMapType;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -27,22 +32,27 @@ public final class ObjectHost implements AutoCloseable {
     public static final String THREADS = "leasehold.objects.threads";
     private static final int THREADS_MAX = 1024;
     private static final Duration STALL_MAX = Duration.ofSeconds(10);
+    /// The machines that every node has.
+    private static final List<ObjectType<?, ?, ?>> LIBRARY =
+            List.of(new SortedMapType(), new FencedMapType(), new GraphType(), new PriorityQueueType(), new WorkObjectType());
 
-    private final Map<List<String>, ObjectType<?, ?, ?>> types = new HashMap<>();
+    private final Map<List<String>, Machine<?, ?, ?>> types = new HashMap<>();
     private final ObjectWorkers workers;
 
     /// @param stallMax how long the code of a type may run without finishing an operation
     /// @throws IllegalArgumentException if two types have the same names
     public ObjectHost(List<ObjectType<?, ?, ?>> all, int threads, Duration stallMax, LongSupplier clock) {
+        Map<List<String>, ObjectType<?, ?, ?>> seen = new HashMap<>();
         for (ObjectType<?, ?, ?> type : all) {
-            ObjectType<?, ?, ?> rival = types.put(Spec.signature(type), type);
+            ObjectType<?, ?, ?> rival = seen.put(Spec.signature(type), type);
             Preconditions.checkArgument(rival == null, "the object types %s and %s have the same name, %s", type.getClass().getName(),
                     rival == null ? "" : rival.getClass().getName(), type.name());
         }
+        seen.forEach((signature, type) -> types.put(signature, Machine.of(type)));
         workers = new ObjectWorkers(threads, stallMax, clock);
     }
 
-    /// A host of the types on the class path.
+    /// A host of the library's machines, and of the types on the class path.
     ///
     /// @throws IllegalArgumentException if one cannot be loaded, or [#THREADS] is out of range
     public static ObjectHost load(LongSupplier clock) {
@@ -51,7 +61,7 @@ public final class ObjectHost implements AutoCloseable {
         Preconditions.checkArgument(threads >= 1 && threads <= THREADS_MAX, "%s is '%s', and must be 1 to %s", THREADS, wanted,
                 THREADS_MAX);
         try {
-            List<ObjectType<?, ?, ?>> found = new ArrayList<>();
+            List<ObjectType<?, ?, ?>> found = new ArrayList<>(LIBRARY);
             ServiceLoader.load(ObjectType.class).forEach(found::add);
             return new ObjectHost(found, threads, STALL_MAX, clock);
         } catch (ServiceConfigurationError | LinkageError e) {
@@ -69,8 +79,8 @@ public final class ObjectHost implements AutoCloseable {
         return types.containsKey(spec.type()) ? null : "its class path lacks the type and codecs " + spec.type();
     }
 
-    ObjectType<?, ?, ?> typeOf(Spec spec) {
-        return Objects.requireNonNull(types.get(spec.type()));
+    Machine<?, ?, ?> typeOf(List<String> signature) {
+        return Objects.requireNonNull(types.get(signature));
     }
 
     ObjectWorkers workers() {
@@ -83,7 +93,8 @@ public final class ObjectHost implements AutoCloseable {
     }
 
     public boolean isOfLibrary(Spec spec) {
-        return types.get(spec.type()) instanceof LibraryType;
+        Machine<?, ?, ?> type = types.get(spec.type());
+        return type != null && type.isBounded();
     }
 
     /// Examines a change before the leader proposes it. The log thus holds only what some version of the type can decode, and a replica
@@ -93,16 +104,16 @@ public final class ObjectHost implements AutoCloseable {
     /// @param isUpgraded whether no replica is of 0.3.0
     /// @return `null` if it may be proposed
     public @Nullable NodeAnswer refusal(Spec spec, byte[] operation, BooleanSupplier isFull, BooleanSupplier isUpgraded) {
-        return refusal(typeOf(spec), operation, isFull, isUpgraded);
+        return refusal(typeOf(spec.type()), operation, isFull, isUpgraded);
     }
 
-    private static <O> @Nullable NodeAnswer refusal(ObjectType<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
+    private static <O> @Nullable NodeAnswer refusal(Machine<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
             BooleanSupplier isUpgraded) {
         boolean mayGrow;
         try {
             O operation = ArrayCodec.decode(type.operations(), bytes);
             Preconditions.checkArgument(!type.isQuery(operation), "the client takes a query for a change");
-            if (type instanceof LibraryType<?, O, ?> own && own.needsUpgrade(operation) && !isUpgraded.getAsBoolean()) {
+            if (type.needsUpgrade(operation) && !isUpgraded.getAsBoolean()) {
                 return Request.NOT_UPGRADED;
             }
             mayGrow = type.mayGrow(operation);

@@ -1,4 +1,4 @@
-package io.leasehold.replication.objects;
+package io.leasehold.structures.internal.node.machine;
 
 import com.google.common.base.Preconditions;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,4 +1,4 @@
-package io.leasehold.replication.objects;
+package io.leasehold.structures.internal.node.machine;
 
 import io.leasehold.testkit.Await;
 import java.lang.ref.WeakReference;

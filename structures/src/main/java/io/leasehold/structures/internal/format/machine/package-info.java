@@ -1,0 +1,2 @@
+/// What is stored of a state machine besides its state.
+package io.leasehold.structures.internal.format.machine;

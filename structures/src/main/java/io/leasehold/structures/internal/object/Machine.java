@@ -1,0 +1,74 @@
+package io.leasehold.structures.internal.object;
+
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
+import java.io.DataInput;
+import java.io.IOException;
+import java.util.Optional;
+
+/// A deterministic state machine as its host runs it, with or without replicas. It knows nothing of threads, sockets or Raft.
+///
+/// The library's machines refuse an operation while they decode or check it, and so never keep half of one.
+public interface Machine<S, O, R> extends ObjectType<S, O, R> {
+    /// All that a machine learns of its surroundings.
+    ///
+    /// @param timeMicros the time of its log, or that since a volatile node has started it
+    /// @param isUpgraded whether no replica is of 0.3.0, which follows other rules
+    record Context(MachineSettings settings, long timeMicros, boolean isUpgraded) {
+    }
+
+    /// Returns the type itself if it is one of the library's.
+    static <S, O, R> Machine<S, O, R> of(ObjectType<S, O, R> type) {
+        return type instanceof Machine<S, O, R> machine ? machine : new UserMachine<>(type);
+    }
+
+    /// Whether each operation does a bounded amount of work, so that a node may run it on the thread at hand.
+    default boolean isBounded() {
+        return true;
+    }
+
+    /// Returns the state of a new structure.
+    ///
+    /// @param firstId from where it may give out ids without repeating those of an earlier structure of its name
+    default S start(Context context, long firstId) {
+        return create();
+    }
+
+    /// Does a bounded part of what is due. It comes before the operations of that time.
+    default void advance(S state, Context context) {
+    }
+
+    /// Takes settings that have changed.
+    default void configure(S state, Context context) {
+    }
+
+    /// When [#advance] next has something to do.
+    default long dueMicros(S state) {
+        return Long.MAX_VALUE;
+    }
+
+    /// From when a client that waits for the first or for the second of its two conditions should try again; 0 for now.
+    default long readyMicros(S state, boolean isSecond) {
+        return 0;
+    }
+
+    /// About how much an operation of `lengthBytes` adds to [#sizeBytes]; 0 if a full node may run it.
+    default long growthBytes(O operation, int lengthBytes) {
+        return mayGrow(operation) ? Math.max(1, lengthBytes) : 0;
+    }
+
+    /// Captures the pieces of a dump, which another thread reads, unless a dump holds the snapshot.
+    default Optional<Iterable<byte[]>> export(S state) {
+        return Optional.empty();
+    }
+
+    /// About what [#sizeBytes] would say after [#restore], without building the state. Short entries take ten times their snapshot.
+    default long sizeOf(DataInput snapshot) throws IOException {
+        return 0;
+    }
+
+    /// Whether a replica of 0.3.0 could not apply an operation.
+    default boolean needsUpgrade(O operation) {
+        return false;
+    }
+}
