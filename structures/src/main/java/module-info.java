@@ -23,7 +23,6 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.node.holds to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.machine to io.leasehold.replication;
     exports io.leasehold.structures.internal.node.map to io.leasehold.replication;
-    exports io.leasehold.structures.internal.node.work to io.leasehold.replication;
     exports io.leasehold.structures.internal.object to io.leasehold.replication;
     exports io.leasehold.structures.internal.protocol.holds to io.leasehold.replication;
     exports io.leasehold.structures.internal.protocol.map to io.leasehold.replication;

@@ -73,29 +73,37 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
                     lock.unlock();
                 }
             });
-        })), replicates ? replicatedOnly() : unreplicatedOnly(backing));
+        })), Stream.concat(machines(backing), replicates ? replicatedOnly() : unreplicatedOnly(backing)));
+    }
+
+    private static <H> H open(ObjectBuilder<H> builder, Backing backing) {
+        return (backing == Backing.REPLICATED ? builder.replicas(1) : builder).open();
+    }
+
+    private static Stream<ContractRow> machines(Backing backing) {
+        return Stream.of(new ContractRow("sorted-map", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var map = open(client.sortedMap(name, KeyOrder.LONG, codec), backing);
+            return new Opened(map, () -> map.put(1L, newValue()), rival -> map.compute(1L, (_, _) -> {
+                rival.run();
+                return new byte[0];
+            }), null);
+        }), new ContractRow("object", backing, "ObjectBuilder.timeout", (client, name, _) -> {
+            var object = open(client.object(name, new Ledger()), backing);
+            return new Opened(object, () -> object.apply(Ledger.Step.of(Ledger.Verb.MIX, 0)), null,
+                    () -> object.applyAsync(Ledger.Step.of(Ledger.Verb.READ, 0)));
+        }), new ContractRow("priority-queue", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var queue = open(client.priorityQueue(name, codec), backing);
+            return new Opened(queue, () -> queue.insert(newValue(), 1));
+        }), new ContractRow("graph", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var graph = open(client.graph(name, codec), backing);
+            return new Opened(graph, () -> graph.addEdge(newValue(), newValue()));
+        }));
     }
 
     private static Stream<ContractRow> replicatedOnly() {
         return Stream.of(new ContractRow("memory", Backing.REPLICATED, "MemoryBuilder.timeout", (client, name, _) -> {
             var memory = client.memory(name, 64).replicas(1).open();
             return new Opened(memory, () -> memory.fetchAndAdd(0, 1));
-        }), new ContractRow("sorted-map", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, codec) -> {
-            var map = client.sortedMap(name, KeyOrder.LONG, codec).replicas(1).open();
-            return new Opened(map, () -> map.put(1L, newValue()), rival -> map.compute(1L, (_, _) -> {
-                rival.run();
-                return new byte[0];
-            }), null);
-        }), new ContractRow("object", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, _) -> {
-            var object = client.object(name, new Ledger()).replicas(1).open();
-            return new Opened(object, () -> object.apply(Ledger.Step.of(Ledger.Verb.MIX, 0)), null,
-                    () -> object.applyAsync(Ledger.Step.of(Ledger.Verb.READ, 0)));
-        }), new ContractRow("priority-queue", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, codec) -> {
-            var queue = client.priorityQueue(name, codec).replicas(1).open();
-            return new Opened(queue, () -> queue.insert(newValue(), 1));
-        }), new ContractRow("graph", Backing.REPLICATED, "ObjectBuilder.timeout", (client, name, codec) -> {
-            var graph = client.graph(name, codec).replicas(1).open();
-            return new Opened(graph, () -> graph.addEdge(newValue(), newValue()));
         }), new ContractRow("replicated-arena", Backing.REPLICATED, "ArenaBuilder.timeout",
                 (client, name, _) -> arena(client.arena(name).replicas(1))));
     }

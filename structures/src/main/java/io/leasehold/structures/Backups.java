@@ -11,8 +11,17 @@ import io.leasehold.structures.internal.admin.inventory.Inventory;
 import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.backup.BackupClient;
 import io.leasehold.structures.internal.backup.LockHolder;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
+import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.machine.VolatileOpening;
+import io.leasehold.structures.internal.client.machine.VolatileStore;
+import io.leasehold.structures.internal.client.sorted.ObjectKind;
 import io.leasehold.structures.internal.client.type.Description;
+import io.leasehold.structures.internal.client.type.HandleSettings;
+import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.protocol.work.Element;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
@@ -23,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// What `leasehold dump`, `restore` and `destroy` need of a client beyond its API.
@@ -39,6 +50,45 @@ public final class Backups {
     /// @param timeout how long to wait for a leader
     public static BackupClient of(Leasehold client, Duration timeout) {
         return new BackupClient(client.opener.replication(TimeLimit.fixed(timeout)).orElseThrow());
+    }
+
+    /// Passes on the snapshot of an unreplicated object in pieces, of which the last is empty.
+    public static void exportObject(Leasehold client, Spec object, Consumer<byte[]> pieces) {
+        Share<MachineStore> store = openObject(client.opener.existingOnly(), object, TimeLimit.DEFAULT);
+        try {
+            ((VolatileStore) store.get()).export(pieces);
+        } finally {
+            store.close();
+        }
+    }
+
+    /// Creates an unreplicated object without having its type, and returns what takes the bytes of its snapshot by their offsets. They end
+    /// with none. The client closes it at the latest.
+    ///
+    /// @param shapeDigest as for [BackupClient#create]
+    public static BiConsumer<Long, byte[]> loadObject(Leasehold client, Spec object, long shapeDigest, Duration timeout) {
+        Share<MachineStore> store = openObject(client.opener, object, TimeLimit.fixed(timeout));
+        if (object.isKeyed() && shapeDigest != 0) {
+            Spec _ = store.get().offerSettings(new Operation.Configure(shapeDigest, 0, 0));
+        }
+        return (offset, bytes) -> {
+            ((VolatileStore) store.get()).load(offset, bytes);
+            if (bytes.length == 0) {
+                store.close();
+            }
+        };
+    }
+
+    /// Whether it is of a kind that only replicas can hold.
+    public static boolean needsReplica(Spec object) {
+        return ObjectKind.ARENA.recognise(object).isPresent();
+    }
+
+    private static Share<MachineStore> openObject(Opener opener, Spec object, TimeLimit timeout) {
+        Description wanted = opener.recognise(object);
+        return opener.open(wanted, HandleSettings.DEFAULT.with(timeout), List.of(), (_, _) -> {
+            throw new IllegalStateException("another client has created '" + object.name() + "' with replicas meanwhile");
+        }, new VolatileOpening(opener, wanted, timeout));
     }
 
     /// The options that a structure stores, and that [StructureInfo] does not tell.

@@ -18,7 +18,7 @@ import io.leasehold.structures.internal.admin.inventory.StructureTypes;
 import io.leasehold.structures.internal.client.arena.ArenaType;
 import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.bytes.MemoryType;
-import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.counter.CounterType;
 import io.leasehold.structures.internal.client.handle.Closing;
 import io.leasehold.structures.internal.client.handle.Connection;
@@ -200,7 +200,7 @@ public final class Leasehold implements AutoCloseable {
                 .readingSettings(ElementShape.matters(vertices));
     }
 
-    private <V> ReplicatedObject<KeyedOperation<V>, SortedResult> keyed(Share<ObjectStore> store,
+    private <V> ReplicatedObject<KeyedOperation<V>, SortedResult> keyed(Share<MachineStore> store,
             ObjectType<?, KeyedOperation<V>, SortedResult> type, Codec<?> elements, V sample) {
         return own(new ReplicatedObject<>(store.afterUnless(told -> ElementShape.isStored(told, elements),
                 opened -> ElementShape.require(opened, elements, type, sample)), type));

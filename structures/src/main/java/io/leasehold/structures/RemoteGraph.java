@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// A replicated and durable undirected graph. A vertex exists while it has an edge, which may lead to itself. Thread-safe.
+/// An undirected graph. A vertex exists while it has an edge, which may lead to itself. Thread-safe.
 ///
 /// Vertices are equal if their encodings are, which have up to 1 KiB. Operations are linearizable, and fail as [ReplicatedObject#apply]
 /// does.

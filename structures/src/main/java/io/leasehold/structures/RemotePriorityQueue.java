@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// A replicated and durable set of elements, each with a priority that can change. The highest comes first, and among equal ones the
+/// A set of elements, each with a priority that can change. The highest comes first, and among equal ones the
 /// element with the least encoding. Thread-safe.
 ///
 /// Elements are equal if their encodings are, which have up to 1 KiB. Operations are linearizable, and fail as [ReplicatedObject#apply]

@@ -34,7 +34,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// A replicated and durable map whose keys are sorted by a [KeyOrder], or a view of one. Thread-safe.
+/// A map whose keys are sorted by a [KeyOrder], or a view of one. Thread-safe.
 ///
 /// Operations on one key are linearizable, and so are those that find or poll the nearest, first or last entry. Iterators read pages of up
 /// to 1,024 entries and are weakly consistent. `putAll`, `clear` and the size of a sub-map take several steps if they cover many entries.

@@ -5,21 +5,20 @@ import io.leasehold.structures.internal.client.async.AsyncOperation;
 import io.leasehold.structures.internal.client.async.AsyncOperation.Kind;
 import io.leasehold.structures.internal.client.async.AsyncWorkers;
 import io.leasehold.structures.internal.client.async.HeapShare;
-import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.handle.Share;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// A handle of a replicated and durable object, whose code is an [ObjectType]. Operations are linearizable. Thread-safe.
+/// A handle of an object whose code is an [ObjectType]. With replicas it is durable. Operations are linearizable. Thread-safe.
 ///
 /// @param <O> the operations, including queries
 /// @param <R> their results
 public final class ReplicatedObject<O, R> implements RemoteStructure {
-    private final Share<ObjectStore> store;
-    private final Spec spec;
+    private final Share<MachineStore> store;
+    private final String name;
     private final ObjectType<?, O, R> type;
     private final Codec<O> operations;
     private final Codec<R> results;
@@ -27,22 +26,21 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
     private final AcceptedWork work;
     private final AsyncWorkers workers;
 
-    ReplicatedObject(Share<ObjectStore> store, ObjectType<?, O, R> type) {
+    ReplicatedObject(Share<MachineStore> store, ObjectType<?, O, R> type) {
         this.store = store;
-        spec = store.get().structure().spec();
+        name = store.get().name();
         this.type = type;
         operations = type.operations();
         results = type.results();
-        what = "an operation on " + spec.kind().noun() + " '" + spec.name() + "'";
-        work = new AcceptedWork("'" + spec.name() + "'", store.get().client().timeout(), store.get().client().pacing(),
-                HeapShare.OF_PROCESS);
+        what = "an operation on " + store.get().noun() + " '" + name + "'";
+        work = new AcceptedWork("'" + name + "'", store.get().timeout(), store.get().pacing(), HeapShare.OF_PROCESS);
         workers = new AsyncWorkers(work);
     }
 
     /// The name under which the object was opened.
     @Override
     public String name() {
-        return spec.name();
+        return name;
     }
 
     /// Runs an operation once, through fail-overs and restarts. A change returns when a majority of the replicas has synced it. The changes
@@ -54,6 +52,7 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
     /// @throws io.leasehold.lease.NodeUnavailableException if no leader could run it within the timeout; nothing happened
     /// @throws io.leasehold.lease.OutcomeUnknownException likewise, but it may be in the log, and take effect once
     /// @throws io.leasehold.lease.NoSuchNameException if the object was destroyed
+    /// @throws IllegalStateException if it has no replicas, and is lost because its code has met an `Error` or has stalled
     public R apply(O operation) {
         byte[] bytes = ArrayCodec.encode(operations, Objects.requireNonNull(operation, "operation"));
         return ArrayCodec.decode(results, store.get().apply(what, bytes, type.isQuery(operation)));
@@ -72,7 +71,7 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
 
     /// Starts the timeout of an update that takes several operations.
     RetryBudget budget() {
-        return new RetryBudget(store.get().client().begin(what));
+        return new RetryBudget(store.get().begin(what));
     }
 
     AcceptedWork work() {
@@ -93,6 +92,6 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
 
     @Override
     public String toString() {
-        return "ReplicatedObject[" + spec.name() + "]";
+        return "ReplicatedObject[" + name + "]";
     }
 }

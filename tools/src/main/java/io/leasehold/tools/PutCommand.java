@@ -56,7 +56,7 @@ final class PutCommand implements Callable<Integer> {
     @Option(names = "--replicas", paramLabel = "N", description = EntryCommands.REPLICAS)
     private int replicas;
 
-    @Option(names = "--sorted", description = "makes a new map a sorted one, which needs --replicas")
+    @Option(names = "--sorted", description = "makes a new map a sorted one; durable nodes need --replicas")
     private boolean wantsSorted;
 
     @Option(names = "--events", description = "gives a new map the events that `watch` prints")
@@ -104,7 +104,8 @@ final class PutCommand implements Callable<Integer> {
         }
         if (wantsSorted || found.filter(info -> info.kind() == Kind.SORTED_MAP).isPresent()) {
             found.ifPresentOrElse(info -> Client.requireKind(info, Kind.SORTED_MAP),
-                    () -> Preconditions.checkArgument(replicas != 0, "a sorted map is always replicated; add --replicas N"));
+                    () -> Preconditions.checkArgument(replicas != 0 || !client.session().isDurable(),
+                            "durable nodes replicate a new sorted map; add --replicas N"));
             Preconditions.checkArgument(ttl.isZero() && !wantsEvents, "a sorted map has neither times to live nor events");
             ObjectBuilder<RemoteSortedMap<byte[], byte[]>> map = client.sortedMap(name, KeyOrder.raw(keys.codec()), values.raw());
             (replicas == 0 ? map : map.replicas(replicas)).open().put(keyBytes, valueBytes);

@@ -28,6 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(120)
 final class ObjectCommandsTest {
+    /// It takes many pages of a snapshot.
+    private static final String TEXT = "tape ".repeat(200_000);
+
     @Test
     void aSortedMapIsListedDumpedDestroyedAndRestored(@TempDir Path root) throws IOException {
         try (Shell.Node node = Shell.Node.start("--data", root.resolve("data")); Leasehold client = Leasehold.connect(node.address())) {
@@ -39,7 +42,9 @@ final class ObjectCommandsTest {
             Path dump = root.resolve("all.dump");
             shell.ok("dump", dump);
             shell.ok("destroy", "scores");
-            shell.fails(2, "needs a replica", "restore", dump, "--replicas", "0");
+            shell.ok("restore", dump, "--replicas", "0");
+            assertThat(shell.ok("info", "scores").lines()).contains("kind: sorted-map", "size: 3000");
+            shell.ok("destroy", "scores");
             assertThat(client.list()).isEmpty();
             shell.ok("restore", dump);
             assertThat(client.sortedMap("scores", KeyOrder.LONG, Codec.UTF_8).open()).containsExactlyEntriesOf(new TreeMap<>(scores));
@@ -89,6 +94,7 @@ final class ObjectCommandsTest {
 
             shell.ok("dump", dump);
             List.of("votes", "roads", "heap").forEach(name -> shell.ok("destroy", name));
+            shell.fails(2, "needs a replica", "restore", dump, "--replicas", "0");
             assertThat(client.list()).isEmpty();
             shell.ok("restore", dump);
 
@@ -98,6 +104,35 @@ final class ObjectCommandsTest {
                 assertThat(arena.getLong(arena.root())).isEqualTo(777);
             }
         }
+    }
+
+    @Test
+    void machinesOfAVolatileNodeAreDumpedAndRestored_withOrWithoutReplicas(@TempDir Path root) throws IOException {
+        Path dump = root.resolve("all.dump");
+        try (Shell.Node node = Shell.Node.start(); Leasehold client = Leasehold.connect(node.address())) {
+            Shell shell = new Shell(node.address());
+            shell.ok("put", "--sorted", "words", "b", "v");
+            client.priorityQueue("votes", Codec.UTF_8).open().insert("é", -3);
+            client.graph("roads", Codec.LONG).open().addEdge(1L, 2L);
+            client.object("tape", new Tape()).open().apply(TEXT);
+            assertThat(shell.ok("info", "roads").lines()).contains("size: 1");
+            shell.ok("dump", dump);
+            List.of("words", "votes", "roads", "tape").forEach(name -> shell.ok("destroy", name));
+            assertThat(client.list()).isEmpty();
+            shell.ok("restore", dump);
+            assertMachinesAreWhole(client);
+        }
+        try (Shell.Node node = Shell.Node.start("--data", root.resolve("data")); Leasehold client = Leasehold.connect(node.address())) {
+            new Shell(node.address()).ok("restore", dump, "--replicas", 1);
+            assertMachinesAreWhole(client);
+        }
+    }
+
+    private static void assertMachinesAreWhole(Leasehold client) {
+        assertThat(client.sortedMap("words", KeyOrder.STRING, Codec.UTF_8).open()).isEqualTo(Map.of("b", "v"));
+        assertThat(client.priorityQueue("votes", Codec.UTF_8).open().top(2)).containsExactly(Map.entry("é", -3L));
+        assertThat(client.graph("roads", Codec.LONG).open().neighbours(2L)).containsExactly(1L);
+        assertThat(client.object("tape", new Tape()).open().apply("!")).isEqualTo((TEXT + "!").hashCode());
     }
 
     /// Restoring the second would destroy the first.

@@ -133,7 +133,7 @@ public final class DumpReader {
         String name = text(1, NAME_BYTES_MAX);
         List<String> codecs = new ArrayList<>();
         while (codecs.size() < kind.codecs()) {
-            codecs.add(text(1, kind.needsReplica() ? TYPE_BYTES_MAX : CODEC_BYTES_MAX));
+            codecs.add(text(1, kind.hasLongCodecNames() ? TYPE_BYTES_MAX : CODEC_BYTES_MAX));
         }
         Item.Structure read = new Item.Structure(kind, name, codecs, in.readLong(), Duration.ofNanos(in.readLong()), in.readInt(),
                 in.readInt(), options());

@@ -196,11 +196,9 @@ public final class Restorer {
             int wanted = replicasOf(structure);
             Preconditions.checkArgument(wanted <= durable, "the %s needs %s durable nodes, and there are %s; see --replicas", structure,
                     wanted, durable);
-            Preconditions.checkArgument(wanted > 0 || !structure.contents().needsReplica(), "the %s needs a replica; see --replicas",
-                    structure);
             Preconditions.checkArgument(wanted == 0 || structure.name().getBytes(UTF_8).length <= REPLICATED_NAME_BYTES_MAX,
                     "the name of the %s is too long for replicas", structure);
-            structure.contents().checkRestorable(client, structure);
+            structure.contents().checkRestorable(client, structure, wanted);
             if (incomplete.contains(structure.name()) && rivalOf(structure).isPresent()) {
                 throw new IllegalStateException("'" + structure.name() + "' exists, and nothing has changed; the dump has only part of it,"
                         + " so destroy it yourself if that is to take its place");

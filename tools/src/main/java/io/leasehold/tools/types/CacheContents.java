@@ -49,7 +49,7 @@ final class CacheContents implements Contents {
     }
 
     @Override
-    public void checkRestorable(Leasehold client, Item.Structure structure) {
+    public void checkRestorable(Leasehold client, Item.Structure structure, int replicas) {
         CacheBuilder<byte[], byte[]> _ = builder(client, structure);
     }
 

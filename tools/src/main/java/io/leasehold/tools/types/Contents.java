@@ -29,7 +29,7 @@ public interface Contents {
     /// How many codecs it has. With two it consists of entries, and otherwise of pieces.
     int codecs();
 
-    default boolean needsReplica() {
+    default boolean hasLongCodecNames() {
         return false;
     }
 
@@ -49,7 +49,7 @@ public interface Contents {
     /// Runs before a restore changes anything.
     ///
     /// @throws IllegalArgumentException if the nodes cannot take the structure, or an option is out of range
-    default void checkRestorable(Leasehold client, Item.Structure structure) {
+    default void checkRestorable(Leasehold client, Item.Structure structure, int replicas) {
     }
 
     /// The fields by which `info` says how much it holds.

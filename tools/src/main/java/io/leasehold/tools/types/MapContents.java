@@ -54,7 +54,7 @@ final class MapContents implements Contents {
     }
 
     @Override
-    public void checkRestorable(Leasehold client, Item.Structure structure) {
+    public void checkRestorable(Leasehold client, Item.Structure structure, int replicas) {
         MapOptions _ = options(structure);
     }
 

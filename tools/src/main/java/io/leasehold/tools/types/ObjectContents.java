@@ -1,5 +1,6 @@
 package io.leasehold.tools.types;
 
+import com.google.common.base.Preconditions;
 import com.google.common.primitives.Bytes;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Leasehold;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// The snapshot of an object, whose type only the nodes need. One that was never used has no piece.
@@ -26,7 +28,7 @@ final class ObjectContents implements Contents {
     }
 
     @Override
-    public boolean needsReplica() {
+    public boolean hasLongCodecNames() {
         return true;
     }
 
@@ -37,19 +39,26 @@ final class ObjectContents implements Contents {
 
     @Override
     public void dump(Job job, Item.Structure structure, Consumer<Item> out) {
+        if (structure.replicas() == 0) {
+            Backups.exportObject(job.client(), spec(structure), piece -> out.accept(new Item.Bytes(piece)));
+            return;
+        }
         out.accept(Item.Gap.of(structure.name(), "the " + structure,
                 "a member of 0.2.0 leads it; upgrade the members, or stop one and dump it by --data"));
     }
 
     @Override
-    public void checkRestorable(Leasehold client, Item.Structure structure) {
-        Backups.of(client, LOAD_TIMEOUT).requireRestorable(spec(structure));
+    public void checkRestorable(Leasehold client, Item.Structure structure, int replicas) {
+        Preconditions.checkArgument(replicas > 0 || !Backups.needsReplica(spec(structure)), "the %s needs a replica; see --replicas",
+                structure);
+        if (replicas > 0) {
+            Backups.of(client, LOAD_TIMEOUT).requireRestorable(spec(structure));
+        }
     }
 
     @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
-        BackupClient cluster = Backups.of(job.client(), LOAD_TIMEOUT);
-        Structure object = cluster.create(spec(structure), replicas, structure.capacity());
+        BiConsumer<Long, byte[]> object = create(job.client(), structure, replicas);
         AtomicLong offset = new AtomicLong();
         AtomicBoolean hasSnapshot = new AtomicBoolean();
         return Target.ofBytes(pieces -> {
@@ -57,13 +66,22 @@ final class ObjectContents implements Contents {
             byte[] bytes = Bytes.concat(pieces.toArray(byte[][]::new));
             for (int from = 0; from < bytes.length; from += Operation.BATCH_BYTES) {
                 byte[] part = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + Operation.BATCH_BYTES));
-                cluster.load(object, offset.getAndAdd(part.length), part);
+                object.accept(offset.getAndAdd(part.length), part);
             }
         }, () -> {
             if (hasSnapshot.get()) {
-                cluster.load(object, offset.get(), new byte[0]);
+                object.accept(offset.get(), new byte[0]);
             }
         });
+    }
+
+    private static BiConsumer<Long, byte[]> create(Leasehold client, Item.Structure structure, int replicas) {
+        if (replicas == 0) {
+            return Backups.loadObject(client, spec(structure), structure.capacity(), LOAD_TIMEOUT);
+        }
+        BackupClient cluster = Backups.of(client, LOAD_TIMEOUT);
+        Structure object = cluster.create(spec(structure), replicas, structure.capacity());
+        return (offset, bytes) -> cluster.load(object, offset, bytes);
     }
 
     private static Spec spec(Item.Structure structure) {

@@ -35,7 +35,7 @@ final class QueueContents implements Contents {
     }
 
     @Override
-    public void checkRestorable(Leasehold client, Item.Structure structure) {
+    public void checkRestorable(Leasehold client, Item.Structure structure, int replicas) {
         QueueOptions _ = options(structure);
     }
 

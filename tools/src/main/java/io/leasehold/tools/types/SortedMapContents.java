@@ -35,7 +35,8 @@ final class SortedMapContents implements Contents {
 
     @Override
     public Target restore(Job job, Item.Structure structure, int replicas) {
-        RemoteSortedMap<byte[], byte[]> map = builder(job.client(), structure).replicas(replicas).timeout(LOAD_TIMEOUT).open();
+        ObjectBuilder<RemoteSortedMap<byte[], byte[]>> builder = builder(job.client(), structure).timeout(LOAD_TIMEOUT);
+        RemoteSortedMap<byte[], byte[]> map = (replicas == 0 ? builder.unreplicated() : builder.replicas(replicas)).open();
         return new Target(items -> {
             Map<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
             items.stream().map(Item.Entry.class::cast).forEach(entry -> entries.put(entry.key(), entry.value()));
@@ -44,7 +45,7 @@ final class SortedMapContents implements Contents {
     }
 
     @Override
-    public boolean needsReplica() {
+    public boolean hasLongCodecNames() {
         return true;
     }
 

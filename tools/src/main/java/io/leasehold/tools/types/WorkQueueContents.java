@@ -38,7 +38,7 @@ final class WorkQueueContents implements Contents {
     }
 
     @Override
-    public void checkRestorable(Leasehold client, Item.Structure structure) {
+    public void checkRestorable(Leasehold client, Item.Structure structure, int replicas) {
         WorkQueueBuilder<byte[]> _ = builder(client, structure);
     }
 

@@ -69,16 +69,15 @@ final class ArchitectureTest {
                     "node.memory", "node.fabric", "node.grant", "node.call", "node.view", "node", "client.control", "client.data",
                     "client.view", "client.call", "client.session", "client.wait", "client.lookup"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue",
-                    "format.machine", "format.work", "format.counter",
-                    "protocol.call", "protocol.map", "protocol.sorted", "protocol.work", "protocol.holds",
-                    "object", "node", "node.holds", "node.map",
-                    "node.cache", "node.queue", "node.work", "node.machine", "node.provider", "client.async", "client.memory", "client.handle",
-                    "client.cluster", "client.type", "client.map.state", "client.map.change", "client.map.called", "client.map.resize",
-                    "client.map.onesided", "client.map.mapped", "client.map.events", "client.queue.path", "client.queue.called",
-                    "client.queue.onesided", "client.earlier", "client.map.engine", "client.map.store", "client.map.partitioned",
-                    "client.map.replicated", "client.map", "client.map.load", "client.map.view", "client.map.async",
-                    "client.queue", "client.queue.async", "client.bytes", "client.counter", "client.holds",
-                    "client.lock", "client.sorted", "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
+                    "format.machine", "format.work", "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work",
+                    "protocol.holds", "object", "node", "node.holds", "node.map", "node.cache", "node.queue", "node.work", "node.machine",
+                    "node.provider", "client.async", "client.memory", "client.handle", "client.cluster", "client.type", "client.map.state",
+                    "client.map.change", "client.map.called", "client.map.resize", "client.map.onesided", "client.map.mapped",
+                    "client.map.events", "client.queue.path", "client.queue.called", "client.queue.onesided", "client.earlier",
+                    "client.map.engine", "client.map.store", "client.map.partitioned", "client.map.replicated", "client.map",
+                    "client.map.load", "client.map.view", "client.map.async", "client.queue", "client.queue.async", "client.bytes",
+                    "client.counter", "client.holds", "client.lock", "client.machine", "client.sorted", "client.work", "client.arena",
+                    "admin.inventory", "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

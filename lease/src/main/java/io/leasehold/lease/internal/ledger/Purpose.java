@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Purpose {
     /// The jobs of unreplicated work queues.
     JOBS(Kind.STORED),
-    /// Replicated objects, which include sorted maps and work queues.
+    /// Objects, which include sorted maps and replicated work queues.
     OBJECTS(Kind.STORED),
     /// The times at which entries expire and claims lapse.
     EXPIRY(Kind.STORED),

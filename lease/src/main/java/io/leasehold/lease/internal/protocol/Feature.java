@@ -62,7 +62,9 @@ public enum Feature {
     /// The resident engine parks requests, and the node accepts a stream for them.
     PARKING(28),
     /// The resident engine clears a map, and reads or claims the key of a cache in one call.
-    COMPOUND_CALLS(29);
+    COMPOUND_CALLS(29),
+    /// The resident engine runs sorted maps, priority queues, graphs and objects.
+    MACHINES(32);
 
     private final int bit;
 
@@ -78,6 +80,7 @@ public enum Feature {
                 case REPLICATION -> isDurable;
                 case RESIDENT, COMPLETE_CALLS, EXPIRY, LOOKUPS, PARKING, COMPOUND_CALLS -> hasEngine;
                 case STREAMS -> isSoftware;
+                case MACHINES -> hasEngine;
                 case VIEWS -> hasEngine && isSoftware;
                 default -> true;
             });

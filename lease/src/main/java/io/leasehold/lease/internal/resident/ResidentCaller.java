@@ -33,6 +33,9 @@ public interface ResidentCaller extends Caller {
     /// Whether the node offers `Feature.COMPOUND_CALLS`.
     boolean takesCompoundCalls();
 
+    /// Whether the node offers `Feature.MACHINES`.
+    boolean hostsMachines();
+
     /// Whether the node offers `Feature.PARKING`.
     boolean parks();
 

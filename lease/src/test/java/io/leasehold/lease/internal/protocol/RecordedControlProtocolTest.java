@@ -378,6 +378,11 @@ final class RecordedControlProtocolTest {
     }
 
     @Test
+    void theOfferOfMachinesKeepsItsBit() {
+        assertThat(Feature.decode(new byte[] {0, 0, 0, 0, 1})).containsExactly(Feature.MACHINES);
+    }
+
+    @Test
     void theOfferOfCompoundCallsKeepsItsBit() {
         assertThat(Feature.decode(new byte[] {0, 0, 0, 32})).containsExactly(Feature.COMPOUND_CALLS);
     }

@@ -2,6 +2,9 @@ package io.leasehold.structures.internal.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.structures.internal.format.machine.MachineRoot;
+import io.leasehold.structures.internal.protocol.call.MachineCalls;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
@@ -18,6 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -123,6 +127,17 @@ final class SortedMapTypeTest implements RunSeed.Reported {
         TYPE.apply(state, write);
         assertThat(snapshot(state, () -> { })).asHexString().isEqualTo("00000001010000000102FFFFFFFF");
         assertThat(Spec.signature(TYPE)).containsExactly("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
+    }
+
+    @Test
+    void theRootOfAnUnreplicatedMachineHasTheRecordedBytes() {
+        Spec spec = new Spec(Spec.Kind.OBJECT, "n", List.of("t", "o", "r"), 7, 0);
+        byte[] root = MachineRoot.image(spec);
+        assertThat(root).asHexString().isEqualToIgnoringWhitespace("0100484341 4D484C" + "00".repeat(16)
+                + "00000029 05 000000012E 00000003 0000000174 000000016F 0000000172 0000000000000007" + "00".repeat(8 + 379));
+        assertThat(MachineRoot.decode("n", MemorySegment.ofArray(root))).isEqualTo(spec);
+        assertThat(new byte[] {StructureCalls.MACHINE, MachineCalls.RUN, MachineCalls.SETTINGS, MachineCalls.LOAD, MachineCalls.PAGE,
+            MachineCalls.AWAIT, MachineCalls.CONFIGURE}).asHexString().isEqualTo("07010203040580");
     }
 
     @Test

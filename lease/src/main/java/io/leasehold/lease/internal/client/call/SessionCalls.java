@@ -183,6 +183,11 @@ public final class SessionCalls {
         }
 
         @Override
+        public boolean hostsMachines() {
+            return connector.isOffered(Feature.MACHINES);
+        }
+
+        @Override
         public boolean takesCompoundCalls() {
             return connector.isOffered(Feature.COMPOUND_CALLS);
         }

@@ -4,6 +4,7 @@ import io.leasehold.structures.internal.client.arena.ArenaType;
 import io.leasehold.structures.internal.client.bytes.MemoryType;
 import io.leasehold.structures.internal.client.counter.CounterType;
 import io.leasehold.structures.internal.client.lock.LockType;
+import io.leasehold.structures.internal.client.machine.MachineKind;
 import io.leasehold.structures.internal.client.map.CacheType;
 import io.leasehold.structures.internal.client.map.MapType;
 import io.leasehold.structures.internal.client.queue.QueueType;
@@ -14,8 +15,8 @@ import java.util.List;
 
 /// Lists the kinds of structure that a client knows.
 public final class StructureTypes {
-    public static final StructureType OBJECT = () -> "object";
-    public static final StructureType SORTED_MAP = () -> "sorted-map";
+    public static final MachineKind OBJECT = () -> "object";
+    public static final MachineKind SORTED_MAP = () -> "sorted-map";
     /// A structure is of the first kind that recognises it, so a cache comes before a map, and the two most general last.
     public static final List<StructureType> ALL = List.of(CacheType.TYPE, MapType.TYPE, QueueType.TYPE, CounterType.TYPE,
             LockType.TYPE, ArenaType.TYPE, WorkQueueType.TYPE, SORTED_MAP, ObjectKind.PRIORITY_QUEUE, ObjectKind.GRAPH, ObjectKind.ARENA,

@@ -1,19 +1,57 @@
 package io.leasehold.structures.internal.client.cluster;
 
-import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
+import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
+import io.leasehold.structures.internal.retry.TimeLimit;
 
 /// Reaches an object behind a group's log. Thread-safe.
 ///
 /// @param trustsClocks whether queries may rely on the leader's clock
-public record ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) implements Share.Store {
+public record ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) implements MachineStore {
+    @Override
+    public String name() {
+        return structure.spec().name();
+    }
+
+    @Override
+    public String noun() {
+        return structure.spec().kind().noun();
+    }
+
+    @Override
+    public Spec readSettings() {
+        return settings().read(true);
+    }
+
+    @Override
+    public Spec offerSettings(Operation.Configure stated) {
+        return settings().offer(stated);
+    }
+
+    @Override
+    public RetryDeadline begin(String what) {
+        return client.begin(what);
+    }
+
+    @Override
+    public TimeLimit timeout() {
+        return client.timeout();
+    }
+
+    @Override
+    public Pacing pacing() {
+        return client.pacing();
+    }
+
+    @Override
     public byte[] apply(String what, byte[] operation, boolean isQuery) {
         return apply(client.begin(what), operation, isQuery);
     }

@@ -4,7 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectOperationException;
 import io.leasehold.structures.ObjectType;
-import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
@@ -42,24 +42,24 @@ public final class ElementShape {
     /// Throws [IllegalArgumentException] if the structure has had another shape, and otherwise has it store this one.
     ///
     /// @param verb asks for some elements, since a structure that 0.3.0 has filled has no digest to go by
-    public static <E, V> void require(ObjectStore store, Codec<E> codec, ObjectType<?, KeyedOperation<V>, SortedResult> type, V verb) {
+    public static <E, V> void require(MachineStore store, Codec<E> codec, ObjectType<?, KeyedOperation<V>, SortedResult> type, V verb) {
         if (!(codec instanceof EvolvingCodec evolving)) {
             return;
         }
-        long digest = digestIn(store.settings().read(true));
+        long digest = digestIn(store.readSettings());
         byte[] sample = ArrayCodec.encode(type.operations(), new KeyedOperation<>(verb, Edit.NOTHING, Edit.NOTHING, SAMPLE_ELEMENTS));
         boolean fits = digest != 0 || elementsOf(store, sample).allMatch(bytes -> isOfShape(codec, bytes));
         if (digest == 0 && fits) {
-            digest = digestIn(store.settings().offer(new Operation.Configure(evolving.shapeDigest(), 0, 0)));
+            digest = digestIn(store.offerSettings(new Operation.Configure(evolving.shapeDigest(), 0, 0)));
         }
         Preconditions.checkArgument(fits && (digest == 0 || digest == evolving.shapeDigest()), "'%s' holds records of '%s' with other"
                 + " components, and this release would not find them. Copy them into a new structure, or use an id for an element",
-                store.structure().spec().name(), codec.name());
+                store.name(), codec.name());
     }
 
-    private static Stream<byte[]> elementsOf(ObjectStore store, byte[] query) {
+    private static Stream<byte[]> elementsOf(MachineStore store, byte[] query) {
         try {
-            return ArrayCodec.decode(SortedResult.CODEC, store.apply("opening '" + store.structure().spec().name() + "'", query, true))
+            return ArrayCodec.decode(SortedResult.CODEC, store.apply("opening '" + store.name() + "'", query, true))
                     .entries().stream().map(Map.Entry::getKey);
         } catch (ObjectOperationException _) {
             // A leader of 0.3.0 tells no vertices.

@@ -1,8 +1,8 @@
 package io.leasehold.structures.internal.client.sorted;
 
 import io.leasehold.structures.Codec;
+import io.leasehold.structures.internal.client.machine.MachineKind;
 import io.leasehold.structures.internal.client.type.Description;
-import io.leasehold.structures.internal.client.type.StructureType;
 import io.leasehold.structures.internal.object.FencedMapType;
 import io.leasehold.structures.internal.object.GraphType;
 import io.leasehold.structures.internal.object.PriorityQueueType;
@@ -13,7 +13,7 @@ import java.util.Optional;
 /// [Spec.Kind].
 ///
 /// @param typeName that of its [Machine]
-public record ObjectKind(String name, String typeName) implements StructureType {
+public record ObjectKind(String name, String typeName) implements MachineKind {
     public static final ObjectKind PRIORITY_QUEUE = new ObjectKind("priority-queue", PriorityQueueType.NAME);
     public static final ObjectKind GRAPH = new ObjectKind("graph", GraphType.NAME);
     public static final ObjectKind ARENA = new ObjectKind("replicated-arena", FencedMapType.NAME);
@@ -35,6 +35,6 @@ public record ObjectKind(String name, String typeName) implements StructureType 
 
     @Override
     public Optional<Description> recognise(Spec spec) {
-        return StructureType.super.recognise(spec).filter(found -> found.codecs().getFirst().equals(typeName));
+        return MachineKind.super.recognise(spec).filter(found -> found.codecs().getFirst().equals(typeName));
     }
 }

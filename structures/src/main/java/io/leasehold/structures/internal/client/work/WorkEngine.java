@@ -32,7 +32,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the calls of one attachment to a `WorkService`. Thread-safe.
+/// Makes the calls of one attachment to the engine of a work queue. Thread-safe.
 ///
 /// @param idle what each line said when it was last found idle
 record WorkEngine(HeapMemory memory, CallLink link, String what, TimeLimit timeout, Map<Boolean, Idle> idle)

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.format.work;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
@@ -32,7 +33,7 @@ public final class WorkRoot {
     }
 
     public static long readyWord(long root, boolean isDead) {
-        return root + (isDead ? 2L : 1L) * Long.BYTES;
+        return MachineRoot.readyWord(root, isDead);
     }
 
     /// Returns the stored shape, which is `shape` if the root is new. Another client finishes the work of a creator that dies.

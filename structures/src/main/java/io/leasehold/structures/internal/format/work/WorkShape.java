@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.CodecName;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -64,6 +65,10 @@ public record WorkShape(String codec, long capacity, long visibilityMicros, int 
 
     public static WorkShape of(MachineSettings settings) {
         return new WorkShape(settings.codec(), settings.capacity(), settings.visibilityMicros(), settings.maxDeliveries());
+    }
+
+    public MachineSettings settings() {
+        return new MachineSettings(Spec.WORK_QUEUE_TYPE, codec, capacity, visibilityMicros, maxDeliveries, 0);
     }
 
     public static WorkShape decode(Decoder in) {

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /// One node's state of a machine, with the code that works on it. One thread at a time applies and captures, and any may query.
 ///
@@ -190,6 +191,35 @@ public final class Instance<S, O, R> {
             }
         };
         return type.isBounded() ? ObjectWorkers.runHere(entry) : workers.supervise(entry, finished::get, isBlocked::get);
+    }
+
+    /// Runs one operation of a bounded machine, for a driver that lets nothing run beside it. An `Error` leaves the state in use, since
+    /// no replica has a better one.
+    ///
+    /// @param hasRoom is asked about the bytes that the operation may add, before anything changes
+    NodeAnswer runAlone(byte[] request, boolean mayChange, LongPredicate hasRoom, long timeMicros) {
+        O operation;
+        try {
+            operation = ArrayCodec.decode(operations, request);
+            Preconditions.checkArgument(mayChange || type.isQuery(operation), "the client takes a change for a query");
+        } catch (RuntimeException e) {
+            return failed(e, false);
+        }
+        long growthBytes = type.isQuery(operation) ? 0 : type.growthBytes(operation, request.length);
+        boolean fits = growthBytes == 0 || hasRoom.test(growthBytes);
+        advance(timeMicros, true);
+        NodeAnswer answer = fits ? change(operation) : new NodeAnswer.Full();
+        measure();
+        return answer instanceof NodeAnswer.Failed failure && type.isQuery(operation) ? new NodeAnswer.Failed(false, failure.detail())
+                : answer;
+    }
+
+    /// As [#runAlone], for settings that have changed.
+    void configureAlone(MachineSettings settings, long timeMicros) {
+        advance(timeMicros, true);
+        context = new Machine.Context(settings, timeMicros, true);
+        type.configure(state, context);
+        measure();
     }
 
     private void advance(long timeMicros, boolean isUpgraded) {

@@ -56,13 +56,27 @@ public final class ObjectHost implements AutoCloseable {
     ///
     /// @throws IllegalArgumentException if one cannot be loaded, or [#THREADS] is out of range
     public static ObjectHost load(LongSupplier clock) {
+        return load(Thread.currentThread().getContextClassLoader(), clock);
+    }
+
+    /// A host that runs no code of a user.
+    static ObjectHost ofLibrary() {
+        return new ObjectHost(LIBRARY, 1, STALL_MAX, () -> 0);
+    }
+
+    static ObjectHost load(@Nullable ClassLoader loader, LongSupplier clock) {
         String wanted = System.getProperty(THREADS, String.valueOf(Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors())));
         int threads = wanted.matches("[0-9]{1,4}") ? Integer.parseInt(wanted) : 0;
         Preconditions.checkArgument(threads >= 1 && threads <= THREADS_MAX, "%s is '%s', and must be 1 to %s", THREADS, wanted,
                 THREADS_MAX);
         try {
             List<ObjectType<?, ?, ?>> found = new ArrayList<>(LIBRARY);
-            ServiceLoader.load(ObjectType.class).forEach(found::add);
+            // A list of services that was merged with that of an earlier release names the library's types too.
+            for (ObjectType<?, ?, ?> type : ServiceLoader.load(ObjectType.class, loader)) {
+                if (LIBRARY.stream().noneMatch(type.getClass()::isInstance)) {
+                    found.add(type);
+                }
+            }
             return new ObjectHost(found, threads, STALL_MAX, clock);
         } catch (ServiceConfigurationError | LinkageError e) {
             throw new IllegalArgumentException("an object type on the class path cannot be loaded: " + e, e);
@@ -77,6 +91,10 @@ public final class ObjectHost implements AutoCloseable {
     /// Why this node cannot run an object; `null` if it has the type.
     public @Nullable String lack(Spec spec) {
         return types.containsKey(spec.type()) ? null : "its class path lacks the type and codecs " + spec.type();
+    }
+
+    boolean has(List<String> signature) {
+        return types.containsKey(signature);
     }
 
     Machine<?, ?, ?> typeOf(List<String> signature) {
@@ -107,7 +125,7 @@ public final class ObjectHost implements AutoCloseable {
         return refusal(typeOf(spec.type()), operation, isFull, isUpgraded);
     }
 
-    private static <O> @Nullable NodeAnswer refusal(Machine<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
+    static <O> @Nullable NodeAnswer refusal(Machine<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
             BooleanSupplier isUpgraded) {
         boolean mayGrow;
         try {

@@ -5,6 +5,7 @@ import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.counter.CounterRoot;
+import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.format.map.FirstSubtables;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
@@ -15,6 +16,7 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.node.map.ResidentDirectory;
 import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.BufferUnderflowException;
@@ -77,6 +79,7 @@ record ResidentRoot(ResidentMemory memory) {
             case StructureCalls.MAP -> createMap(creation.get(), image(creation, MapRoot.HEADER_BYTES));
             case StructureCalls.QUEUE -> createQueue(image(creation, QueueShape.ROOT_BYTES));
             case StructureCalls.WORK_QUEUE -> createWorkQueue(image(creation, WorkRoot.BYTES));
+            case StructureCalls.MACHINE -> createMachine(image(creation, MachineRoot.BYTES));
             case StructureCalls.COUNTER -> {
                 if (isFree(CounterRoot.BYTES)) {
                     memory.compareAndSet(memory.root(), 0, CounterRoot.FORMAT);
@@ -144,6 +147,13 @@ record ResidentRoot(ResidentMemory memory) {
     private void createWorkQueue(MemorySegment root) {
         WorkShape _ = WorkRoot.decode(memory.name(), root);
         if (isFree(WorkRoot.BYTES)) {
+            finish(root);
+        }
+    }
+
+    private void createMachine(MemorySegment root) {
+        Spec _ = MachineRoot.decode(memory.name(), root);
+        if (isFree(MachineRoot.BYTES)) {
             finish(root);
         }
     }

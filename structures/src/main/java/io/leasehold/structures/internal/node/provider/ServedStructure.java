@@ -8,12 +8,13 @@ import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.counter.CounterRoot;
+import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.node.Service;
+import io.leasehold.structures.internal.node.machine.MachineDriver;
 import io.leasehold.structures.internal.node.queue.QueueService;
-import io.leasehold.structures.internal.node.work.WorkService;
 import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.System.Logger.Level;
@@ -37,6 +38,7 @@ final class ServedStructure implements Resident {
 
     private final ResidentMemory memory;
     private final BiFunction<ServedStructure, Payer, Client> clients;
+    private final MachineDriver machines;
     final Readers readers;
     final ResidentRoot root;
     private final Charge buffers;
@@ -44,7 +46,8 @@ final class ServedStructure implements Resident {
     private @Nullable Service service;
     private @Nullable ByteBuffer description;
 
-    ServedStructure(ResidentMemory memory, BiFunction<ServedStructure, Payer, Client> clients) {
+    ServedStructure(ResidentMemory memory, MachineDriver machines, BiFunction<ServedStructure, Payer, Client> clients) {
+        this.machines = machines;
         this.memory = memory;
         this.clients = clients;
         readers = new Readers(memory);
@@ -117,6 +120,9 @@ final class ServedStructure implements Resident {
         if (format == WorkRoot.FORMAT) {
             return StructureCalls.describe(StructureCalls.WORK_QUEUE);
         }
+        if (format == MachineRoot.FORMAT) {
+            return StructureCalls.describe(StructureCalls.MACHINE);
+        }
         boolean isQueue = format == QueueShape.FORMAT || format == QueueShape.UPGRADED_FORMAT;
         MemorySegment header = MemorySegment.ofArray(Arrays.copyOf(root.read(), StructureCalls.ROOT_BYTES_MAX));
         return isQueue ? StructureCalls.describeByNames(StructureCalls.QUEUE, List.of(QueueShape.decode(memory.name(), header).codec()))
@@ -136,7 +142,8 @@ final class ServedStructure implements Resident {
         return switch (described.get()) {
             case StructureCalls.MAP -> MapService.open(memory, StructureCalls.getName(described), StructureCalls.getName(described));
             case StructureCalls.QUEUE -> new QueueService(memory, StructureCalls.getName(described));
-            case StructureCalls.WORK_QUEUE -> new WorkService(memory);
+            case StructureCalls.WORK_QUEUE -> machines.openWorkQueue(memory);
+            case StructureCalls.MACHINE -> machines.open(memory);
             case StructureCalls.COUNTER -> new CounterService(memory);
             default -> throw new Declined("the description is of no kind of structure");
         };

@@ -4,12 +4,14 @@ import io.leasehold.lease.internal.resident.Resident;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.structures.internal.format.counter.CounterRoot;
+import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.format.map.HashBits;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.node.machine.MachineDriver;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,6 +23,7 @@ public final class StructureProvider implements ResidentProvider {
     private final AtomicLong handles = new AtomicLong();
     /// Promised handles have numbers of their own, above all others.
     private final AtomicLong promises = new AtomicLong(1L << 62);
+    private final MachineDriver machines = new MachineDriver(Thread.currentThread().getContextClassLoader());
 
     /// For [java.util.ServiceLoader].
     public StructureProvider() {
@@ -38,7 +41,7 @@ public final class StructureProvider implements ResidentProvider {
 
     @Override
     public Resident attach(ResidentMemory memory) {
-        return new ServedStructure(memory, (structure, caller) -> new ServedClient(structure, handles, promises, caller));
+        return new ServedStructure(memory, machines, (structure, caller) -> new ServedClient(structure, handles, promises, caller));
     }
 
     /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.
@@ -66,6 +69,10 @@ public final class StructureProvider implements ResidentProvider {
         }
         if (format == QueueShape.FORMAT || format == QueueShape.UPGRADED_FORMAT) {
             return "queue";
+        }
+        if (format == MachineRoot.FORMAT) {
+            // Only the spec tells the kind, which a client that destroys one kind then checks itself.
+            return "machine";
         }
         return format == WorkRoot.FORMAT ? "work-queue" : format == CounterRoot.FORMAT ? "counter" : "";
     }

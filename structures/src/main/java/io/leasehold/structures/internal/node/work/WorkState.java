@@ -109,10 +109,6 @@ public final class WorkState {
         return (long) JOB_BYTES + length + (reason.isEmpty() ? 0 : REASON_BYTES + (long) Character.BYTES * reason.length());
     }
 
-    WorkShape shape() {
-        return shape;
-    }
-
     /// A job that has had as many deliveries as are allowed from now on is a dead letter, unless a consumer still acknowledges it.
     void configure(WorkShape next) {
         int fewest = Math.min(shape.maxDeliveries(), next.maxDeliveries());

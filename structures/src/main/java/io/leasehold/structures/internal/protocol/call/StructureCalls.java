@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /// Wait     = 5:u8 handle:u64 lane:u8 sequence:u64 micros:u32 operations
 /// Root     = 6:u8 [creation]                its response holds the first bytes of the root
 /// Reopen   = 7:u8                           its response holds handle:u64, and the first bytes of the root
-/// creation = 1:u8 depth:u8 header | 2:u8 root | 3:u8 root | 4:u8 | 5:u8 | 6:u8
+/// creation = 1:u8 depth:u8 header | 2:u8 root | 3:u8 root | 4:u8 | 5:u8 | 6:u8 | 7:u8 root
 /// Park     = 10:u8 millis:u32 operations    a query that waits for a change, by the provider `ResidentCaller.PARKING`
 /// response = status:u8 results
 /// bytes    = length:u32 byte*
@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 /// A *complete* node, which is one after 0.4.0, also takes a query with the handle 0, except on a work queue. Only such a node takes a
 /// Wait: an update that it may hold back for so many microseconds, until that would have an effect. And only such a node takes a Root,
 /// which first creates a map, a queue or a counter from the image of its root, unless another client has done so or is doing so.
-/// The last two forms of a creation instead move a map from format 3 to format 4, and then its directory out of the root.
+/// The forms 5 and 6 of a creation instead move a map from format 3 to format 4, and then its directory out of the root.
 ///
 /// A node that offers lookups also creates a work queue, and takes a Reopen. It *promises* a handle in its response to either: the first
 /// request with that number opens the handle, unless the node may have had it open before.
@@ -63,6 +63,8 @@ public final class StructureCalls {
     public static final byte COUNTER = 4;
     public static final byte UPGRADE_MAP = 5;
     public static final byte MOVE_DIRECTORY = 6;
+    /// See [MachineCalls].
+    public static final byte MACHINE = 7;
 
     /// In place of an operation, it changes the settings of a work queue.
     public static final byte CONFIGURE_WORK = (byte) 128;

@@ -1,0 +1,53 @@
+package io.leasehold.structures.internal.node.machine;
+
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.machine.MachineRoot;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import java.nio.ByteBuffer;
+
+/// The format of a machine with a [MachineRoot] and [MachineCalls].
+record SpecFormat(ResidentMemory memory) implements MachineFormat {
+    private Spec spec() {
+        return MachineRoot.decode(memory.name(), MachineFormat.read(memory, MachineRoot.BYTES));
+    }
+
+    @Override
+    public MachineSettings settings() {
+        return MachineSettings.of(spec());
+    }
+
+    @Override
+    public void change(Operation.Configure stated) {
+        int offset = MachineRoot.SPEC_OFFSET;
+        memory.write(memory.root() + offset, MachineRoot.image(spec().with(stated)), offset, MachineRoot.BYTES - offset);
+    }
+
+    @Override
+    public byte[] describe() {
+        Encoder out = new Encoder();
+        spec().encode(out);
+        return out.toBytes();
+    }
+
+    @Override
+    public byte verbOf(ByteBuffer call) {
+        return call.get();
+    }
+
+    @Override
+    public byte[] encode(NodeAnswer answer) {
+        Encoder out = new Encoder();
+        answer.encode(out);
+        return out.toBytes();
+    }
+
+    @Override
+    public Purpose purpose() {
+        return Purpose.OBJECTS;
+    }
+}

@@ -1,0 +1,268 @@
+package io.leasehold.structures.internal.node.machine;
+
+import io.leasehold.lease.internal.ledger.Charge;
+import io.leasehold.lease.internal.ledger.Payer;
+import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.lease.internal.resident.Declined;
+import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.format.machine.MachineSettings;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Holds the only state of an unreplicated machine, and charges its creator with it. The engine calls its methods.
+///
+/// The library's operations run on the engine's thread. Whatever may take long runs in the *background*, one job after the other, because
+/// the node's control thread waits for the engine. A user's object that meets an `Error` or stalls has no replica to go on, and is lost.
+final class VolatileMachine {
+    private static final System.Logger LOG = System.getLogger(VolatileMachine.class.getName());
+    private static final NodeAnswer DONE = new NodeAnswer.Data(new byte[0]);
+
+    final boolean isBounded;
+    private final ResidentMemory memory;
+    private final String name;
+    private final Payer payer;
+    private final List<String> type;
+    private final Supplier<ObjectHost> host;
+    private final Charge charge;
+    private final long startNanos;
+    private final Executor background = ObjectWorkers.pool(1);
+    private final LongPredicate roomHere = this::hasRoomHere;
+    private volatile @Nullable Instance<?, ?, ?> instance;
+    /// What calls get while there is no instance.
+    private volatile NodeAnswer obstacle = new NodeAnswer.Unsure();
+    private volatile boolean isUsed;
+    private volatile boolean isLoading;
+    private volatile boolean isClosed;
+    // Only the background uses these.
+    private final List<byte[]> loaded = new ArrayList<>();
+    private long loadedBytes;
+
+    VolatileMachine(ResidentMemory memory, MachineSettings settings, Purpose purpose, boolean isBounded, Supplier<ObjectHost> host) {
+        this.memory = memory;
+        this.isBounded = isBounded;
+        this.host = host;
+        name = memory.name();
+        payer = memory.payer();
+        type = settings.type();
+        charge = payer.charge(purpose, name);
+        startNanos = memory.nanos();
+        (isBounded ? (Executor) Runnable::run : background).execute(() -> start(settings));
+    }
+
+    private void start(MachineSettings settings) {
+        try {
+            if (!ObjectWorkers.runHere(host::get).has(type)) {
+                obstacle = new NodeAnswer.Invalid("its class path lacks the type and codecs " + type);
+                return;
+            }
+        } catch (ExecutionException e) {
+            obstacle = new NodeAnswer.Invalid(String.valueOf(e.getMessage()));
+            return;
+        }
+        try {
+            // No machine gives out an id in each nanosecond, so those that start at the node's clock cannot overtake it.
+            use(Instance.create(host.get(), settings, startNanos & (Long.MAX_VALUE >> 1)));
+        } catch (ExecutionException e) {
+            lose("creating it failed", e);
+        }
+    }
+
+    private void use(Instance<?, ?, ?> running) {
+        instance = running;
+        charge.set(running.sizeBytes() + loadedBytes);
+    }
+
+    private void lose(String reason, ExecutionException failure) {
+        Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+        String why = reason + ": " + Instance.describe(cause);
+        obstacle = new NodeAnswer.Suspended(false, why);
+        instance = null;
+        charge.set(0);
+        LOG.log(Level.ERROR, "the unreplicated object '" + name + "' is lost, because " + why + ". Destroy it",
+                cause instanceof OutOfMemoryError ? null : cause);
+    }
+
+    /// Answers with `settings`, unless the node lacks the type.
+    CompletableFuture<NodeAnswer> confirm(byte[] settings) {
+        Supplier<NodeAnswer> answer = () -> obstacle instanceof NodeAnswer.Invalid ? obstacle : new NodeAnswer.Data(settings);
+        return instance != null ? CompletableFuture.completedFuture(answer.get()) : CompletableFuture.supplyAsync(answer, background);
+    }
+
+    private long timeMicros() {
+        return TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos);
+    }
+
+    private boolean hasRoom(long bytes, long limitBytes) {
+        return payer.mayStore(bytes) && charge.bytes() < limitBytes;
+    }
+
+    private boolean hasRoomHere(long bytes) {
+        awaitCaches();
+        return hasRoom(bytes, memory.limitBytes());
+    }
+
+    private void awaitCaches() {
+        if (payer.budget().isMakingWay()) {
+            throw new Declined("caches are still making way for earlier changes");
+        }
+    }
+
+    /// Runs an operation of a machine that [is bounded][#isBounded].
+    NodeAnswer runHere(byte[] operation, boolean mayChange) {
+        // A restore replaces the instance before it ends.
+        if (isLoading) {
+            return NodeAnswer.Failed.UNFINISHED;
+        }
+        Instance<?, ?, ?> running = instance;
+        if (running == null) {
+            return obstacle;
+        }
+        noteUse(mayChange);
+        NodeAnswer answer = running.runAlone(operation, mayChange, roomHere, timeMicros());
+        charge.set(running.sizeBytes());
+        return answer;
+    }
+
+    private void noteUse(boolean isChange) {
+        if (isChange && !isUsed) {
+            isUsed = true;
+        }
+    }
+
+    /// Starts an operation of a user's type.
+    CompletableFuture<NodeAnswer> runElsewhere(byte[] operation, boolean isChange) {
+        if (isLoading) {
+            return CompletableFuture.completedFuture(NodeAnswer.Failed.UNFINISHED);
+        }
+        if (!isChange) {
+            Instance<?, ?, ?> running = instance;
+            return running == null ? CompletableFuture.completedFuture(obstacle) : running.query(operation);
+        }
+        awaitCaches();
+        noteUse(true);
+        long limitBytes = memory.limitBytes();
+        long timeMicros = timeMicros();
+        return inBackground(running -> change(running, operation, hasRoom(Math.max(1, operation.length), limitBytes), timeMicros));
+    }
+
+    private CompletableFuture<NodeAnswer> inBackground(Function<Instance<?, ?, ?>, NodeAnswer> job) {
+        return CompletableFuture.supplyAsync(() -> {
+            Instance<?, ?, ?> running = instance;
+            return running == null || isClosed ? obstacle : job.apply(running);
+        }, background);
+    }
+
+    private NodeAnswer change(Instance<?, ?, ?> running, byte[] operation, boolean hasRoom, long timeMicros) {
+        try {
+            Optional<NodeAnswer> refusal = host.get().supervise(
+                    () -> Optional.ofNullable(ObjectHost.refusal(host.get().typeOf(type), operation, () -> !hasRoom, () -> true)));
+            if (refusal.isPresent()) {
+                return refusal.get();
+            }
+        } catch (ExecutionException e) {
+            return Instance.failed(e, false);
+        }
+        try {
+            NodeAnswer answer = running.apply(List.of(operation), Long.MAX_VALUE, timeMicros, true).getFirst();
+            use(running);
+            return answer;
+        } catch (ExecutionException e) {
+            running.abandon();
+            lose("a change failed", e);
+            return obstacle;
+        }
+    }
+
+    /// Gives a bounded machine settings that have changed, after it has done what was due under the old ones.
+    void configure(MachineSettings settings) {
+        Instance<?, ?, ?> running = instance;
+        if (running != null && isBounded && !isLoading) {
+            running.configureAlone(settings, timeMicros());
+            charge.set(running.sizeBytes());
+        }
+    }
+
+    /// See [Machine#readyMicros].
+    long readyMicros(boolean isSecond) {
+        Instance<?, ?, ?> running = instance;
+        return running == null ? 0 : running.readyMicros(isSecond);
+    }
+
+    /// Takes the next bytes of a snapshot, and the snapshot itself if there are none. Only an unused machine does.
+    CompletableFuture<NodeAnswer> load(long offset, byte[] bytes) {
+        NodeAnswer refusal = new NodeAnswer.Invalid("another client has used '" + name + "', so it takes no snapshot");
+        if (isUsed) {
+            return CompletableFuture.completedFuture(refusal);
+        }
+        awaitCaches();
+        isLoading = true;
+        long limitBytes = memory.limitBytes();
+        return inBackground(running -> {
+            if (isUsed || offset != loadedBytes) {
+                isLoading = !isUsed;
+                return refusal;
+            }
+            if (bytes.length == 0) {
+                return restore(running, limitBytes);
+            }
+            if (!hasRoom(bytes.length, limitBytes)) {
+                return new NodeAnswer.Full();
+            }
+            loaded.add(bytes);
+            loadedBytes += bytes.length;
+            use(running);
+            return DONE;
+        });
+    }
+
+    private NodeAnswer restore(Instance<?, ?, ?> empty, long limitBytes) {
+        try {
+            if (!hasRoom(empty.sizeAfterRestore(List.copyOf(loaded)), limitBytes)) {
+                return new NodeAnswer.Full();
+            }
+            Instance<?, ?, ?> restored = empty.restore(List.copyOf(loaded));
+            loaded.clear();
+            loadedBytes = 0;
+            use(restored);
+            isUsed = true;
+            isLoading = false;
+            return DONE;
+        } catch (ExecutionException e) {
+            return Instance.failed(Objects.requireNonNullElse(e.getCause(), e), false);
+        }
+    }
+
+    /// Captures the state between two operations, for `pages` to write.
+    void export(SnapshotPages pages) {
+        boolean isUnfinished = isLoading;
+        (isBounded ? (Executor) Runnable::run : background).execute(() -> {
+            Instance<?, ?, ?> running = instance;
+            try {
+                if (running == null || isUnfinished) {
+                    pages.fail(isUnfinished ? NodeAnswer.Failed.UNFINISHED : obstacle);
+                } else {
+                    pages.start(running.captureSupervised());
+                }
+            } catch (ExecutionException e) {
+                pages.fail(Instance.failed(Objects.requireNonNullElse(e.getCause(), e), false));
+            }
+        });
+    }
+
+    void close() {
+        isClosed = true;
+        charge.close();
+    }
+}
