@@ -31,6 +31,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Unprotect;
 import io.leasehold.lease.internal.protocol.ControlMessage.Unprotected;
 import io.leasehold.lease.internal.protocol.ControlMessage.WallClock;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.lease.internal.resident.ResidentHolds;
 import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.RdmaDevice;
@@ -290,6 +292,23 @@ public final class Session implements AutoCloseable {
     @InternalApi
     public boolean claim(AccessPolicy.Kind kind, String name, boolean isForCluster) {
         return new NodeNames(nodes.only("claim")).claim(kind, name, isForCluster);
+    }
+
+    /// Whether the node runs the machine of holds.
+    /// @hidden
+    @InternalApi
+    public boolean offersHolds() {
+        return nodes.only("offersHolds").offers(Feature.HOLDS);
+    }
+
+    /// The way to the machine of the node's own locks or its cluster's; `null` if the node is no longer in that epoch.
+    /// @hidden
+    @InternalApi
+    @SuppressWarnings("exports")
+    public @Nullable ResidentCaller holds(boolean isOfCluster, long epoch) {
+        SessionCore core = nodes.only("holds");
+        return core.epoch() != epoch ? null
+                : (ResidentCaller) core.caller(isOfCluster ? ResidentHolds.OF_CLUSTER : ResidentHolds.OWN).orElseThrow();
     }
 
     /// Has the session's one node open or create a lock, and take it unless a client holds or awaits it.

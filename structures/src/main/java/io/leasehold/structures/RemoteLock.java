@@ -30,8 +30,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A reentrant lock that processes share by its name. Its holder has an exclusive lease, which the client renews for as long as it holds
-/// the lock. Thread-safe.
+/// A reentrant lock that processes share by its name. The client renews its holds in the background, and those of a dead client end
+/// within 6 s. Thread-safe.
 ///
 /// ```java
 /// RemoteLock lock = client.lock("report");
@@ -46,12 +46,15 @@ import org.jspecify.annotations.Nullable;
 /// On a durable cluster a lock is replicated on all members, and its holder keeps it through a fail-over; but see
 /// [Members#replicateLocks] for a cluster that was upgraded from 0.2.0. Elsewhere it lives on one node.
 ///
-/// **A holder can lose the lock.** It can lose a replicated one when it is paused or reaches no majority for 3.75 s. It can lose an
-/// unreplicated one when it is paused or cut off for 1.5 s, when its connection breaks, or when the node restarts. Another client may then
-/// have it before the holder notices. So pass the [#token] to whatever the lock protects, and have that refuse a lower token than it has
-/// seen.
+/// **A holder can lose the lock.** It can when it is paused or reaches no node or majority for 3.75 s, and when a volatile node restarts;
+/// [Leasehold.Builder#holdTerm] changes both times. A volatile node of 0.5.0 or older allows only 1.5 s, and no broken connection. A paused
+/// holder may act before it notices the loss. So pass the [#token] to whatever the lock protects, and have that refuse a lower token than
+/// it has seen.
 ///
-/// The lock is not strictly fair. A method waits for an unreachable node or majority until the [timeout][LockBuilder#timeout], and throws
+/// Waiters get the lock in the order in which their requests have arrived, except at nodes of 0.5.0 or older. The threads that share a
+/// handle send one request at a time.
+///
+/// A method waits for an unreachable node or majority until the [timeout][LockBuilder#timeout], and throws
 /// [NodeUnavailableException]. [#tryLock(long, TimeUnit)] does so at the latest a *grace* after its own time: a second, plus 16 round trips
 /// to the node. Among several members it then returns `false` instead, since they may only be electing a leader, until the handle's calls
 /// have found none for its timeout. An interrupt ends it, and [#lockInterruptibly], within the grace too. The client releases a lock that
@@ -177,6 +180,8 @@ public final class RemoteLock implements Lock, RemoteStructure {
                     isAcquired = true;
                     contending = null;
                     adopt(begun.get());
+                    // It may still be in line at a node that it has done without.
+                    contender.unreplicated.abandon();
                     return true;
                 }
             } while (contender.left().isPositive() && !isCancelled.getAsBoolean());

@@ -349,7 +349,7 @@ final class CostsTest {
             table.row("a second hold", 0, 0, () -> lock.get().lock());
             table.row("token", 0, 0, () -> lock.get().token());
             RemoteLock rival = own.lockBuilder(lock.get().name()).open();
-            table.row("tryLock of a held lock, which asks for a cell", 2, 1, rival::tryLock);
+            table.row("tryLock of a held lock", 1, 1, rival::tryLock);
         }
     }
 }

@@ -62,6 +62,19 @@ final class RecordedStructureCallsTest {
     }
 
     @Test
+    void aLock() {
+        Caller caller = client.session().holds(false, client.session().epoch());
+        Function<String, String> call = request -> HexFormat.of().formatHex(caller.callAndWait("leasehold.structures",
+                HexFormat.of().parseHex(request.replace(" ", "")), true, Duration.ofSeconds(60)));
+        String micros = "0000000000000100";
+        String claim = "000102030405060708090a0b0c0d0e0f 0000000000000001";
+
+        assertThat(call.apply(micros + "01" + claim + KEY + "00000001 00001194 00")).isEqualTo("0001" + micros + "00001194");
+        assertThat(call.apply(micros + "02" + claim)).isEqualTo("000500000000");
+        assertThat(call.apply(micros + "7f")).startsWith("04");
+    }
+
+    @Test
     void aParkedRead() {
         RemoteHashMap<Integer, Integer> map = client.map("recorded", RAW, RAW).events().open();
         Caller caller = client.session().openHeap("recorded").caller().orElseThrow();

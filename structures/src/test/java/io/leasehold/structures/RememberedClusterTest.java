@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.NodeMain;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,6 +81,31 @@ final class RememberedClusterTest {
                 .hasMessageContaining(file);
         assertThatThrownBy(single.map("m", Codec.INT, Codec.UTF_8).timeout(timeout)::open).isInstanceOf(NodeUnavailableException.class)
                 .hasMessageContaining(file);
+    }
+
+    @Test
+    void aRestartedNodeGrantsNoLockWhileAHolderOfItsLastRunCountsOnIt() throws IOException {
+        runWith();
+        cluster.start(0);
+        SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        try (Relay relay = new Relay(cluster.node(0).port());
+                Leasehold cutOff = Leasehold.builder().nodes(relay.address()).options(tcp).connect()) {
+            RemoteLock held = cutOff.lock("l");
+            assertThat(held.tryLock()).isTrue();
+            relay.hold();
+            cluster.kill(0);
+            cluster.start(0);
+
+            RemoteLock next = cluster.client(0).lock("l");
+            next.lock();
+            try {
+                assertThat(held.isHeldByCurrentThread()).isFalse();
+                assertThat(next.token()).isGreaterThan(held.token());
+            } finally {
+                next.unlock();
+                relay.restore();
+            }
+        }
     }
 
     @Test

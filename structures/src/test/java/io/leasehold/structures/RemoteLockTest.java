@@ -329,16 +329,16 @@ final class RemoteLockTest {
     }
 
     @Test
-    void theNodeKeepsALockFromTheFuture_andMemoryThatOnlyLooksLikeOne() {
+    void theNodeKeepsATokenFromTheFuture_andMemoryThatOnlyLooksLikeOne() {
         MemoryNode node = own(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + node.address().port());
         client.session().openOrCreate("lock/own", 128);
         // Only the first holder at a node is believed against the node's clock.
         long ahead = tokenOfOneHold(lockAt(client, "ahead", Duration.ofDays(1)));
         tokenOfOneHold(client.lock("usual"));
-        awaitNames(node, 2);
+        awaitNames(node, 1);
 
-        assertThat(client.list()).map(StructureInfo::name).containsExactly("ahead", "own");
+        assertThat(client.list()).map(StructureInfo::name).containsExactly("own");
         assertThat(tokenOfOneHold(client.lock("usual"))).isLessThan(ahead);
         assertThat(tokenOfOneHold(client.lock("ahead"))).isGreaterThan(ahead);
     }
@@ -359,9 +359,12 @@ final class RemoteLockTest {
             return true;
         })));
         String address = "127.0.0.1:" + node.address().port();
-        RemoteLock held = acquired(connect(address));
+        // The machine of holds takes no such name, so the clients lease it as they do at an earlier node.
+        String name = "lock@123456789abc";
+        RemoteLock held = connect(address).lock(name);
+        assertThat(held.tryLock()).isTrue();
         Relay relay = relayTo(address);
-        RemoteLock late = own(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect()).lock("lock");
+        RemoteLock late = own(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect()).lock(name);
         toHold.set(relay);
         Future<Boolean> attempt = threads.submit(() -> late.tryLock());
         Await.until(LONG, "the node has looked the name up", () -> toHold.get() == null);

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
+import io.leasehold.lease.Quota;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
@@ -33,6 +36,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -152,16 +156,24 @@ final class OverlappingDumpsTest {
     @Test
     void aRestoreExitsWith5IfTheNodeOfItsLockIsFull_andADumpGoesOn() {
         Path file = dumpedQueue();
-        try (MemoryNode full = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
-                Leasehold user = Leasehold.connect(full.address().toString())) {
-            user.queue("q", Codec.INT).open().add(-1);
-            for (long bytes = 8 << 20; bytes >= 8;) {
-                try {
-                    var _ = user.session().allocate(bytes);
-                } catch (CapacityException _) {
-                    bytes /= 2;
-                }
+        // A lock takes none of the node's memory. A small quota of memory allows a principal few locks.
+        AccessPolicy small = new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return true;
             }
+
+            @Override
+            public Quota quota(String principal) {
+                return principal.equals("owner") ? Quota.UNLIMITED : new Quota(0, Integer.MAX_VALUE, Integer.MAX_VALUE);
+            }
+        };
+        try (MemoryNode full = MemoryNode.start(NodeOptions.ofMemory(16 << 20).withPolicy(small));
+                Leasehold locker = Leasehold.connect(full.address().toString());
+                Leasehold user = Leasehold.builder().nodes(full.address().toString()).principal("owner").connect()) {
+            user.queue("q", Codec.INT).open().add(-1);
+            assertThatThrownBy(() -> IntStream.range(0, 1000).forEach(number -> locker.lock("l" + number).lock()))
+                    .isInstanceOf(CapacityException.class);
             Shell at = new Shell(full.address());
 
             at.fails(5, "it has changed nothing, because it cannot take the lock", "restore", "--replace", file);

@@ -66,8 +66,8 @@ final class ArchitectureTest {
     /// The internal packages of each module, bottom first.
     private static final Map<String, List<String>> LAYERS = Map.of(
             "lease", List.of("time", "signals", "names", "ledger", "parking", "resident", "protocol", "call", "membership", "settings",
-                    "node.memory", "node.fabric", "node.grant", "node.call", "node.view", "node", "client.control", "client.data",
-                    "client.view", "client.call", "client.session", "client.wait", "client.lookup"),
+                    "node.memory", "node.fabric", "node.grant", "node.holds", "node.call", "node.view", "node", "client.control",
+                    "client.data", "client.view", "client.call", "client.session", "client.wait", "client.lookup"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue",
                     "format.machine", "format.work", "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work",
                     "protocol.holds", "object", "node", "node.holds", "node.map", "node.cache", "node.queue", "node.work", "node.machine",

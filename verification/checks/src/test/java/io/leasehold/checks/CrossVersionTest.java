@@ -51,6 +51,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs a released and a current client together, on released and on current nodes.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
@@ -263,6 +264,23 @@ final class CrossVersionTest {
             released.run(CallingClient.Step.UNLOCK);
             current.run(CallingClient.Step.LOCK);
             released.run(CallingClient.Step.FIND_LOCKED);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aLeasedLockAndAHoldExcludeEachOther_atCurrentNodes(int size) throws Exception {
+        try (TestCluster nodes = Version.start(Collections.nCopies(size, CURRENT));
+                ReleasedClient released = ReleasedClient.of(Release.V0_5_0, CallingClient.class, Link.TCP, nodes.endpoints());
+                CallingClient current = new CallingClient(Link.TCP, nodes.endpoints())) {
+            for (int round = 0; round < 2; round++) {
+                current.run(CallingClient.Step.LOCK);
+                released.run(CallingClient.Step.FIND_LOCKED);
+                current.run(CallingClient.Step.UNLOCK);
+                released.run(CallingClient.Step.LOCK);
+                current.run(CallingClient.Step.FIND_LOCKED);
+                released.run(CallingClient.Step.UNLOCK);
+            }
         }
     }
 

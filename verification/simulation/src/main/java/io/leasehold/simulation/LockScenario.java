@@ -12,8 +12,12 @@ final class LockScenario {
     /// The holder changes its cell meanwhile.
     private static final long LONG_HOLD_NANOS = 16_000_000_000L;
 
+    /// The machine of holds takes no name that looks like a part of a cluster, so its clients lease it as they do at an earlier node.
+    private static final String LEASED = "lock@123456789abc";
+
     private final Stage stage;
     private final Set<Long> tokens = new HashSet<>();
+    private String name = "lock";
     private long highest;
     private long value;
 
@@ -23,7 +27,11 @@ final class LockScenario {
 
     void play(int clients, int deathsMax) {
         for (int i = 0; i < clients; i++) {
-            stage.play(stage.client("client"), this::hold);
+            Client client = stage.client("client");
+            if (i == 0 && client.chance.nextBoolean()) {
+                name = LEASED;
+            }
+            stage.play(client, this::hold);
         }
         new Misfortunes(stage, deathsMax).happen();
         stage.awaitClients();
@@ -44,7 +52,7 @@ final class LockScenario {
     @SuppressWarnings("LockNotBeforeTry") // A failed check ends the run, and a failure of unlock must not hide it.
     private void hold(Client client) {
         LockSupport.parkNanos(someTime(client));
-        RemoteLock lock = client.opened(session -> RemoteLock.open(session, "lock"));
+        RemoteLock lock = client.opened(session -> RemoteLock.open(session, name));
         long before = highest;
         lock.lock();
         stage.simulation().note(client.process, "holds the lock with token " + lock.token());

@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.names;
 
 import com.google.common.math.LongMath;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -8,10 +9,20 @@ import java.util.function.LongSupplier;
 public final class LockCells {
     /// A lock has two cells.
     public static final int CELL_BYTES = ReservedNames.LOCK_BYTES / 2;
+    /// The term of a hold in the machine, unless the client asks for another. A node grants it whatever its longest lease is.
+    public static final int USUAL_TERM_MILLIS = 4500;
+    private static final int NAME_BYTES_MAX = 255;
     /// A client raises a token by so much without the consent of the node's clock.
     private static final long STEP_MICROS = TimeUnit.SECONDS.toMicros(1);
 
     private LockCells() {
+    }
+
+    /// Whether the machine of holds takes a lock of this name. Its memory must be possible, and must not look like another lock's.
+    public static boolean fitsMachine(String lock, boolean isOfCluster) {
+        String name = ReservedNames.LOCK_PREFIX + lock;
+        return name.getBytes(StandardCharsets.UTF_8).length <= (isOfCluster ? ReservedNames.CLUSTER_NAME_BYTES_MAX : NAME_BYTES_MAX)
+                && (lock.indexOf('@') < 0 || !ReservedNames.isLikePart(name));
     }
 
     /// The token of a hold that begins now, by the wall clocks of client and node.

@@ -74,9 +74,15 @@ final class ClientIndex {
     }
 
     /// The client that holds a lock, if any. It needs the same right as [#page]. A waiter may have the first cell, but never the second.
-    Clients holder(NodeSession asker, @Nullable Allocation lock) throws RefusedException {
+    ///
+    /// @param claimant the session of its holder in the machine of holds
+    Clients holder(NodeSession asker, @Nullable Allocation lock, @Nullable NodeSession claimant) throws RefusedException {
         permissions.checkMayChange(asker, ReservedNames.CLIENTS.kind(), ReservedNames.CLIENTS.name());
         long nowNanos = clock.getAsLong();
+        if (claimant != null) {
+            Arrival arrival = arrivals.get(claimant);
+            return new Clients(0, arrival == null ? List.of() : List.of(arrival.describe(nowNanos)));
+        }
         return new Clients(0, lock == null ? List.of() : Stream.of(lock.offset() + LockCells.CELL_BYTES, lock.offset())
                 .flatMap(cell -> arrivals.values().stream().filter(one -> one.leases(cell))).limit(1).map(one -> one.describe(nowNanos))
                 .toList());

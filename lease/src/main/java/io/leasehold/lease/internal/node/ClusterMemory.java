@@ -1,6 +1,7 @@
 package io.leasehold.lease.internal.node;
 
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.NodeHeap;
 import java.util.Collection;
@@ -11,9 +12,11 @@ import java.util.stream.Stream;
 ///
 /// @param named a view of all named memory
 /// @param heaps a view of all heaps
-record ClusterMemory(Collection<Allocation> named, Consumer<Allocation> free, Collection<NodeHeap> heaps, Consumer<NodeHeap> destroy) {
+record ClusterMemory(Collection<Allocation> named, Consumer<Allocation> free, Collection<NodeHeap> heaps, Consumer<NodeHeap> destroy,
+        HoldDesk holds) {
+    /// If there is none, the machine of holds grants none for the rest of this turn.
     boolean hasBusyLock() {
-        return locks().anyMatch(Allocation::isLeased);
+        return locks().anyMatch(Allocation::isLeased) || !holds.tryRetire();
     }
 
     void freeLocks() {

@@ -25,7 +25,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Takes free locks for clients, which saves them the round trips for two cells and the token. Only the control thread uses it.
+/// Takes free locks for the clients of 0.5.0, which saves them the round trips for two cells and the token. Only the control thread
+/// uses it.
 ///
 /// No client has a key to a lock without leases, so the node may write its words. Whoever comes later queues for the first cell.
 final class LockDesk {
@@ -46,13 +47,12 @@ final class LockDesk {
         try {
             Identified opened = open(session, request);
             Allocation lock = allocationOf(opened);
-            if (lock.isLeased()) {
-                session.answer(requestId, opened);
-                return;
-            }
             asked.set(requestId, new Acquire(lock.offset(), LockCells.CELL_BYTES, RIGHTS, LeaseMode.EXCLUSIVE, request.unitNanos(),
                     request.units(), request.maxLifeNanos(), 0, false));
-            leases.grantAtOnce(session, asked, () -> raiseToken(lock, request.clientMicros()), nowNanos);
+            Runnable grant = () -> leases.grantAtOnce(session, asked, () -> raiseToken(lock, request.clientMicros()), nowNanos);
+            if (lock.isLeased() || !desk.holds().ifFree(lock, grant)) {
+                session.answer(requestId, opened);
+            }
         } catch (RefusedException e) {
             session.answer(requestId, e.reply());
         }
@@ -80,7 +80,7 @@ final class LockDesk {
     /// A lock's entry lies only at this node, so the node can follow it, or create the two as a client would.
     private Identified openInCluster(NodeSession session, LeaseLock request) throws RefusedException {
         OpenNamed entry = request.open();
-        Allocation found = desk.findNamed(entry.name());
+        Allocation found = desk.lookUp(entry.name());
         if (found != null) {
             String local = ReservedNames.local(request.name(), desk.memory().firstWord(found));
             return desk.identify(session, new OpenNamed(local, ReservedNames.LOCK_BYTES, false));

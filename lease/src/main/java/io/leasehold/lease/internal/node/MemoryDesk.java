@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node;
 
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.SetMultimap;
+import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessPolicy.Target;
 import io.leasehold.lease.HeapKind;
@@ -14,6 +15,7 @@ import io.leasehold.lease.internal.node.call.Permit;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
@@ -56,6 +58,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -85,6 +88,8 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     private final NameIndex index;
     private final NodeRoster roster;
     private final OwnNames ownNames;
+    private final HoldDesk holds;
+    private final ShownLocks shownLocks;
     private final Map<String, Allocation> named = new HashMap<>();
     private final Map<Long, Allocation> namedById = new HashMap<>();
     private final Map<String, NodeHeap> heapsByName = new HashMap<>();
@@ -100,11 +105,13 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
 
     /// @param evict ends all leases on memory, and refuses the requests for it, before it is freed
     /// @param letExpire has those of some leases that exclude nobody not be extended any more
-    MemoryDesk(NodeOptions options, NodeRoster.Self self, NodeMemory memory, CallTargets callTargets, Consumer<Allocation> evict,
-            Consumer<Collection<Claim>> letExpire) {
+    MemoryDesk(NodeOptions options, NodeRoster.Self self, NodeMemory memory, CallTargets callTargets, HoldDesk holds,
+            Consumer<Allocation> evict, Consumer<Collection<Claim>> letExpire) {
         LongSupplier clock = options.clock();
         this.memory = memory;
         this.callTargets = callTargets;
+        this.holds = holds;
+        shownLocks = new ShownLocks(this, holds, self.node(), new SplittableRandom(self.epoch())::nextLong);
         permissions = new Permissions(options.policy());
         this.evict = evict;
         shortage = new LowMemoryReclaimer(heaps.values(), letExpire, clock);
@@ -112,8 +119,9 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         upkeep = new HeapUpkeep(heaps, shortage, clock, memory.bytes());
         catalogue = new CatalogueEntries(memory);
         index = new NameIndex(permissions);
-        roster = new NodeRoster(self, permissions, new ClusterMemory(named.values(), this::freeName, heaps.values(), this::destroy));
-        ownNames = new OwnNames(options, roster, target -> namesLike(target).contains(target.name()), this::existsInCluster);
+        roster = new NodeRoster(self, permissions,
+                new ClusterMemory(named.values(), this::freeName, heaps.values(), this::destroy, holds));
+        ownNames = new OwnNames(options, roster, holds, target -> namesLike(target).contains(target.name()), this::existsInCluster);
         waits = new MemoryWaits(this, shortage, permissions, letExpire, clock);
         sessionAllocations = new SessionAllocations(this, memory, permissions);
     }
@@ -135,6 +143,15 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     /// Has `action` see the named memory that a client after 0.1.0 opens, and whether it is new.
     void onIdentify(BiConsumer<Allocation, Boolean> action) {
         onIdentify = action;
+    }
+
+    ShownLocks shownLocks() {
+        return shownLocks;
+    }
+
+    @Override
+    public HoldDesk holds() {
+        return holds;
     }
 
     @Override
@@ -252,7 +269,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     }
 
     private Named openNamed(NodeSession session, OpenNamed request) throws RefusedException {
-        Allocation space = named.get(request.name());
+        Allocation space = lookUp(request.name());
         if (space != null) {
             permissions.checkMayOpen(session, AccessPolicy.Kind.NAMED, request.name());
             if (request.bytes() != 0 && request.bytes() != space.lengthBytes()) {
@@ -263,17 +280,40 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         }
         checkName(request.name(), request.create(), named, "named memory");
         permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
-        checkMayAddName(session.account);
-        space = take(request.bytes(), new Use.Named(++lastId, request.name()), session.account);
-        index.add(space);
+        space = add(session.account, request.name(), request.bytes());
         ownNames.created(session, space);
-        namedById.put(lastId, space);
-        named.put(request.name(), space);
+        holds.named(space, session);
         return new Named(space.offset(), space.lengthBytes(), true);
     }
 
+    /// As [#findNamed], for a client.
+    @Nullable Allocation lookUp(String name) {
+        if (!named.containsKey(name)) {
+            shownLocks.show(name);
+        }
+        return named.get(name);
+    }
+
+    private Allocation add(Account account, String name, long bytes) throws RefusedException {
+        checkMayAddName(account);
+        Allocation space = take(bytes, new Use.Named(++lastId, name), account);
+        index.add(space);
+        namedById.put(lastId, space);
+        named.put(name, space);
+        return space;
+    }
+
+    /// Creates named memory that no client has asked for.
+    Allocation createFor(Account account, String name, long bytes) throws RefusedException {
+        checkName(name, !named.containsKey(name), named, "named memory");
+        Allocation space = add(account, name, bytes);
+        holds.named(space, null);
+        onIdentify.accept(space, true);
+        return space;
+    }
+
     Reply freeNamed(NodeSession session, FreeNamed request) throws RefusedException {
-        Allocation space = named.get(request.name());
+        Allocation space = lookUp(request.name());
         if (space == null) {
             throw noSuchName("named memory", request.name());
         }
@@ -281,6 +321,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         if (space.account() != session.account) {
             permissions.checkMayDestroy(session, space.use().target());
         }
+        holds.destroy(space, session);
         freeName(space);
         return new Done();
     }
@@ -327,7 +368,9 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         }
         named.remove(request.from());
         Allocation old = named.put(request.name(), space);
+        holds.unnamed(space);
         space.rename(request.name());
+        holds.named(space, session);
         if (old != null && old != space) {
             release(old);
         }
@@ -351,9 +394,9 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         return new RefusedException(Reason.NO_SUCH_NAME, "there is no " + what + " '" + name + "'");
     }
 
-    /// Heaps and named memory may each have [#NAMES_MAX].
+    /// Heaps, named memory and the locks of each machine of holds may each have [#NAMES_MAX].
     int mostNames() {
-        return Math.max(named.size(), heapsByName.size());
+        return Ints.max(named.size(), heapsByName.size(), holds.names(false).size(), holds.names(true).size());
     }
 
     static void checkBookkeeping(Account account) throws RefusedException {
@@ -401,6 +444,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
         index.remove(space);
         ownNames.freed(space);
         evict.accept(space);
+        holds.unnamed(space);
         catalogue.freed(space);
         free(space);
     }

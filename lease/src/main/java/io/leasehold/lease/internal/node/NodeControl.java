@@ -15,6 +15,7 @@ import io.leasehold.lease.internal.node.fabric.Closer;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Claim;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
@@ -23,6 +24,7 @@ import io.leasehold.lease.internal.node.view.ViewDesk;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Standing;
+import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.lease.internal.settings.Headroom;
 import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.lease.internal.signals.LimitUsage;
@@ -96,9 +98,12 @@ public final class NodeControl implements ControlLoop.Turns {
         permissions = new Permissions(options.policy());
         reviewedNanos = clock.getAsLong();
         loop = new ControlLoop("leasehold-node-" + options.node(), clock, this);
+        NodeMemory space = new NodeMemory(fabric.memory(), setup.pools, fabric.parts().size(), chance);
+        ResidentProvider machines = replication == null ? ResidentProvider.load() : null;
+        HoldDesk holds = new HoldDesk(options, space,
+                new HoldDesk.Host(machines, setup.state, wallClock, setup.systemClock, loop::tell, timerQueue));
         // Sessions need memory, and memory that is freed needs sessions: the one reference that goes backwards.
-        memory = new MemoryDesk(options, self, new NodeMemory(fabric.memory(), setup.pools, fabric.parts().size(), chance),
-                new CallTargets(fabric.memory()), this::evict, this::letExpire);
+        memory = new MemoryDesk(options, self, space, new CallTargets(fabric.memory()), holds, this::evict, this::letExpire);
         memory.roster().keepIn(setup.state);
         if (replication instanceof ReplicaReserve.Source replicas) {
             memory.memory().keep(replicas.reserve(), memory.caches()::bytes);
@@ -223,6 +228,7 @@ public final class NodeControl implements ControlLoop.Turns {
     private void review() {
         reviewedNanos = clock.getAsLong();
         sessions.endWithdrawn();
+        memory.holds().review();
         sessions.quotas().refresh();
         sessions.all().forEach(session -> session.partition.demands.refuseForbidden(session, permissions));
     }
@@ -272,6 +278,7 @@ public final class NodeControl implements ControlLoop.Turns {
     @Override
     public boolean turn() {
         boolean more = connections.poll();
+        memory.ownNames().meetHolds();
         long now = clock.getAsLong();
         sessions.looked(now);
         servers.all().forEach(server -> server.expire(now));

@@ -96,6 +96,20 @@ public final class NodeRoster {
         return some.size() > (some.containsKey(self.node) ? 1 : 0);
     }
 
+    /// Whether the node keeps its cluster's unreplicated locks as far as it knows. That is the first member of the oldest generation.
+    boolean isLockNode() {
+        if (isDiscarded || own.isAbsent() || own.hasLeft()) {
+            return !isDiscarded && own.isAbsent();
+        }
+        for (Listing other : listings.values()) {
+            int order = Long.compare(other.generation(), own.generation());
+            if (!other.hasLeft() && (order < 0 || (order == 0 && other.node() < self.node))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /// Whether nothing has told a volatile node its cluster, nor that it is alone.
     boolean isBlank() {
         return self.durable == null && listings.isEmpty() && provisional.isEmpty();

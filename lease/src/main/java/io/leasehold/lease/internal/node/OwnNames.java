@@ -5,6 +5,7 @@ import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.protocol.ControlMessage.ClaimName;
 import io.leasehold.lease.internal.protocol.ControlMessage.NameOwner;
@@ -30,6 +31,7 @@ final class OwnNames {
     private static final System.Logger LOG = System.getLogger(OwnNames.class.getName());
 
     private final NodeRoster roster;
+    private final HoldDesk holds;
     private final Permissions permissions;
     private final Predicate<Target> exists;
     private final Predicate<Target> existsInCluster;
@@ -42,11 +44,14 @@ final class OwnNames {
     private final Map<NodeSession, Boolean> knowsOfPeers = new HashMap<>();
     /// The sessions that have opened a lock of the node while they knew of no cluster.
     private final Set<NodeSession> loneLockers = new HashSet<>();
+    /// Such a session has ended, and its client may still have a lock.
+    private boolean hasLoneClaims;
     private boolean hasWarned;
 
     /// @param existsInCluster whether anything at this node shows that its cluster has a name
-    OwnNames(NodeOptions options, NodeRoster roster, Predicate<Target> exists, Predicate<Target> existsInCluster) {
+    OwnNames(NodeOptions options, NodeRoster roster, HoldDesk holds, Predicate<Target> exists, Predicate<Target> existsInCluster) {
         this.roster = roster;
+        this.holds = holds;
         permissions = new Permissions(options.policy());
         this.exists = exists;
         this.existsInCluster = existsInCluster;
@@ -56,15 +61,26 @@ final class OwnNames {
         graceEndNanos = clock.getAsLong() + graces * GRACE.toNanos();
     }
 
+    /// Makes the machine of holds and this class agree: a lock there is either counted here, or its client hears of the cluster.
+    void meetHolds() {
+        holds.setStanding(roster.isLockNode(), roster.hasPeers());
+        for (NodeSession session : holds.takeNewLockers()) {
+            noteLocker(session, ReservedNames.LOCK_PREFIX + "…");
+        }
+        hasLoneClaims = hasLoneClaims && holds.hasOwnClaims();
+    }
+
     PeerPage page(int from) {
+        meetHolds();
         long graceNanos = roster.isBlank() ? Math.max(0, graceEndNanos - clock.getAsLong()) : 0;
         return new PeerPage(roster.hasPeers(), (int) TimeUnit.NANOSECONDS.toMillis(graceNanos),
-                !spaces.isEmpty() || claims.containsValue(true), !loneLockers.isEmpty(), roster.provisionalPage(from));
+                !spaces.isEmpty() || claims.containsValue(true), !loneLockers.isEmpty() || hasLoneClaims, roster.provisionalPage(from));
     }
 
     PeerPage page(NodeSession session, int from) {
+        meetHolds();
         knowsOfPeers.put(session, roster.hasPeers());
-        if (roster.hasPeers() && loneLockers.contains(session)
+        if (roster.hasPeers() && loneLockers.contains(session) && !holds.hasOwnClaims(session)
                 && session.leases.sorted().stream().noneMatch(lease -> isOwnLock(lease.space))) {
             loneLockers.remove(session);
         }
@@ -105,9 +121,15 @@ final class OwnNames {
     }
 
     void opened(NodeSession session, Allocation space) {
-        if (!knowsOfPeers.getOrDefault(session, false) && isOwnLock(space)) {
+        if (isOwnLock(space)) {
+            noteLocker(session, space.target().name());
+        }
+    }
+
+    private void noteLocker(NodeSession session, String name) {
+        if (!knowsOfPeers.getOrDefault(session, false)) {
             loneLockers.add(session);
-            warnIfUnaware(session, space.target().name());
+            warnIfUnaware(session, name);
         }
     }
 
@@ -129,7 +151,8 @@ final class OwnNames {
     }
 
     void sessionEnded(NodeSession session) {
+        meetHolds();
         knowsOfPeers.remove(session);
-        loneLockers.remove(session);
+        hasLoneClaims |= loneLockers.remove(session);
     }
 }

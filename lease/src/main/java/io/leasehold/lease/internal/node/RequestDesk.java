@@ -299,9 +299,10 @@ final class RequestDesk {
                 case RecallWriters recall -> memory.upkeep().recall(session, memory.heap(session, recall.heap()), recall);
                 case MarkLive mark -> memory.upkeep().markLive(session, memory.heap(session, mark.heap()), mark);
                 case EndSweep end -> memory.upkeep().endSweep(session, memory.heap(session, end.heap()), end);
-                case ListNames(long after) -> memory.index().page(session, after);
+                case ListNames(long after) -> listNames(session, after);
                 case ListClients(long after) -> new ClientPage(sessions.clients().page(session, after));
-                case ReadHolder(String name) -> new ClientPage(sessions.clients().holder(session, memory.findLock(name)));
+                case ReadHolder(String name) ->
+                    new ClientPage(sessions.clients().holder(session, memory.findLock(name), memory.holds().holderOf(name)));
                 case ReadHeapUse(int skipped) -> new HeapUse(sessions.clients().heapUse(session, skipped));
                 case ReadWallClock _ -> new WallClock(wallClock.millis());
                 case ReadRoster(int from) -> memory.roster().page(from);
@@ -326,6 +327,13 @@ final class RequestDesk {
         } catch (RefusedException e) {
             return e.reply();
         }
+    }
+
+    private Reply listNames(NodeSession session, long after) {
+        if (after == 0) {
+            memory.shownLocks().showAll();
+        }
+        return memory.index().page(session, after);
     }
 
     /// The session may change any word of its row by a verb, so this gives it no further power.

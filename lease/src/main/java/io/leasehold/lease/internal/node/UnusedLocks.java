@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 
 /// Frees the locks that no client holds or awaits. Only the control thread uses it.
 ///
-/// A new lock begins with the greatest token of those that were freed, so its tokens grow whatever the clients' clocks say. A lock whose
-/// token lies ahead of the node's wall clock stays, or one client could push the tokens of all locks into the future.
+/// New memory begins with the token that the machine of holds has for its name, which exceeds those of all freed locks. A lock whose token
+/// lies ahead of the node's wall clock stays, or one client could push the tokens of all locks into the future.
 final class UnusedLocks {
     /// A lock that is taken again within this time is not created again. The pause doubles with each look that has to leave it.
     private static final long PAUSE_MIN_NANOS = 250_000_000;
@@ -23,7 +23,6 @@ final class UnusedLocks {
     private final LongSupplier clock;
     private final InstantSource wallClock;
     private final Map<Allocation, TimerQueue.Timer<Runnable>> timers = new HashMap<>();
-    private long greatestToken;
 
     UnusedLocks(MemoryDesk desk, TimerQueue<Runnable> timerQueue, LongSupplier clock, InstantSource wallClock) {
         this.desk = desk;
@@ -35,7 +34,7 @@ final class UnusedLocks {
     void opened(Allocation space, boolean isNew) {
         if (ReservedNames.isLock(space.target().name(), space.lengthBytes())) {
             if (isNew) {
-                desk.memory().setWord(space, 0, greatestToken);
+                desk.holds().withLastToken(space, token -> desk.memory().setWord(space, 0, token));
             }
             lookLater(space, PAUSE_MIN_NANOS);
         }
@@ -53,12 +52,11 @@ final class UnusedLocks {
             return;
         }
         Optional<Allocation> entry = entryOf(lock);
-        boolean isUsed = lock.isLeased() || entry.filter(Allocation::isLeased).isPresent();
+        boolean isUsed = lock.isLeased() || desk.holds().isClaimed(lock) || entry.filter(Allocation::isLeased).isPresent();
         // A program's own memory may have such a name, and a client of 0.2.0 expects its locks to stay.
         boolean isMarked = desk.memory().word(lock, Long.BYTES) == ReservedNames.LOCK_MARK;
         long token = desk.memory().firstWord(lock);
         if (!isUsed && isMarked && token / 1000 <= wallClock.millis()) {
-            greatestToken = Math.max(greatestToken, token);
             entry.ifPresent(desk::freeName);
             desk.freeName(lock);
         } else if (isUsed || isMarked || pauseNanos < PAUSE_MAX_NANOS) {

@@ -63,6 +63,8 @@ public enum Feature {
     PARKING(28),
     /// The resident engine clears a map, and reads or claims the key of a cache in one call.
     COMPOUND_CALLS(29),
+    /// The node is volatile, and its engine runs the machine of holds for its locks.
+    HOLDS(30),
     /// The resident engine runs sorted maps, priority queues, graphs and objects.
     MACHINES(32);
 
@@ -79,6 +81,7 @@ public enum Feature {
             bits.set(feature.bit, switch (feature) {
                 case REPLICATION -> isDurable;
                 case RESIDENT, COMPLETE_CALLS, EXPIRY, LOOKUPS, PARKING, COMPOUND_CALLS -> hasEngine;
+                case HOLDS -> hasEngine && !isDurable;
                 case STREAMS -> isSoftware;
                 case MACHINES -> hasEngine;
                 case VIEWS -> hasEngine && isSoftware;

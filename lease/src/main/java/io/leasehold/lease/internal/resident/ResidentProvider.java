@@ -15,6 +15,9 @@ public interface ResidentProvider {
     /// Makes the engine of one heap. It must not access `memory` yet.
     Resident attach(ResidentMemory memory);
 
+    /// Makes the machine of one scope of locks. It must not call `host` yet.
+    ResidentHolds holds(ResidentHolds.Host host);
+
     /// Whether a root that another session has created is in a state that a 0.1.0 client must not see.
     boolean isUnfinished(long rootBytes, long firstWord);
 

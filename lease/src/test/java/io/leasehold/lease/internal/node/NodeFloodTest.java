@@ -19,6 +19,7 @@ import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.Ledger;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.node.memory.Account;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.Allocation.Use;
@@ -32,6 +33,8 @@ import io.leasehold.lease.internal.protocol.ControlMessage.Keys;
 import io.leasehold.lease.internal.protocol.ControlMessage.OpenNamed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.ControlMessage.Request;
+import io.leasehold.lease.internal.resident.GrantedTerms;
+import io.leasehold.lease.internal.time.TimerQueue;
 import io.leasehold.rdma.AccessFlag;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
@@ -42,6 +45,7 @@ import io.leasehold.testkit.WindowObserver;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -233,8 +237,10 @@ final class NodeFloodTest {
     @Test
     void aRequestWaitsForWhatWasFreeWhenItCameAndForNothingElse() {
         NodeMemory memory = new NodeMemory(Arena.ofAuto().allocate(4 * MIB, 4096), List.of(), 1, new Random(1));
+        HoldDesk holds = new HoldDesk(OPTIONS, memory,
+                new HoldDesk.Host(null, GrantedTerms.NONE, InstantSource.system(), () -> 0, Runnable::run, new TimerQueue<>()));
         MemoryDesk desk = new MemoryDesk(OPTIONS, new NodeRoster.Self(0, 1, "", "", null), memory,
-                new CallTargets(MemorySegment.NULL), _ -> { }, _ -> { });
+                new CallTargets(MemorySegment.NULL), holds, _ -> { }, _ -> { });
         Use use = new Use.Named(1, "n");
         Account account = new Account("", Quota.UNLIMITED, new Ledger(new Budget(1L << 40, Runnable::run, () -> 0)));
         List<Allocation> freed = new ArrayList<>();

@@ -10,6 +10,7 @@ import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.node.memory.Atomics;
 import io.leasehold.lease.internal.node.memory.CacheMemory;
 import io.leasehold.lease.internal.node.memory.CheckedMemory;
@@ -67,6 +68,8 @@ public final class EngineAuthoriser {
 
         CacheMemory caches();
 
+        HoldDesk holds();
+
         /// Notes that a session has begun or ceased to change a heap by calls.
         void countCallingWriter(NodeHeap heap, boolean hasBegun);
 
@@ -83,6 +86,7 @@ public final class EngineAuthoriser {
     private final long epoch;
     private final NodeFabric fabric;
     private final Heaps heaps;
+    private final HoldDesk holds;
     private final Permissions permissions;
     private final Executor controlThread;
     private final Executor controlThreadAtOnce;
@@ -101,6 +105,7 @@ public final class EngineAuthoriser {
         this.epoch = epoch;
         this.fabric = fabric;
         this.heaps = heaps;
+        holds = heaps.holds();
         permissions = new Permissions(options.policy());
         this.controlThread = controlThread;
         this.controlThreadAtOnce = controlThreadAtOnce;
@@ -131,6 +136,7 @@ public final class EngineAuthoriser {
     public void begin(NodeSession session) {
         SessionPermits owner = new SessionPermits(session, this, controlThread, permitTerm(), options.clock());
         bySession.put(session, owner);
+        holds.begin(session);
         if (provider != null && fabric.isSoftware()) {
             LocalEngineRegistry.add(epoch, session.id, owner);
         }
@@ -146,6 +152,7 @@ public final class EngineAuthoriser {
         SessionPermits owner = bySession.remove(session);
         if (owner != null) {
             LocalEngineRegistry.remove(epoch, session.id);
+            holds.end(session);
             owner.permits().forEach(permit -> end(owner, permit, false));
         }
     }

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.holds.HoldDesk;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
 import io.leasehold.lease.internal.protocol.RefusedException;
 import io.leasehold.lease.internal.resident.EngineRefusal;
@@ -46,6 +47,7 @@ final class SessionPermits implements Entrance {
 
     final NodeSession session;
     private final EngineAuthoriser authoriser;
+    private final HoldDesk holds;
     private final Executor controlThread;
     private final long termNanos;
     private final LongSupplier clock;
@@ -66,6 +68,7 @@ final class SessionPermits implements Entrance {
     SessionPermits(NodeSession session, EngineAuthoriser authoriser, Executor controlThread, Duration term, LongSupplier clock) {
         this.session = session;
         this.authoriser = authoriser;
+        holds = authoriser.heaps().holds();
         this.controlThread = controlThread;
         termNanos = term.toNanos();
         this.clock = clock;
@@ -92,6 +95,8 @@ final class SessionPermits implements Entrance {
             try {
                 if (session.ended) {
                     throw new RefusedException(Reason.SESSION_ENDED, "the session has ended");
+                } else if (scope.access == ENGINE && holds.serves(scope.allocation)) {
+                    holds.askPolicy(session);
                 } else if (scope.access == ENGINE) {
                     admit(scope.allocation);
                 } else {
@@ -128,17 +133,27 @@ final class SessionPermits implements Entrance {
     /// @return false if the policy has to be [asked][#ask] first
     boolean serve(long allocation, ByteBuffer request, boolean isUpdate, GrowingBuffer response) {
         EnginePermit permit = find(allocation);
-        boolean isServed = permit != null && permit.serve(request, isUpdate, response);
+        boolean isServed = permit != null ? permit.serve(request, isUpdate, response)
+                : holds.serves(allocation) && serveHolds(allocation, request, response);
         if (isServed) {
             session.calls.increment();
         }
         return isServed;
     }
 
+    private boolean serveHolds(long scope, ByteBuffer request, GrowingBuffer response) {
+        CompletableFuture<byte[]> served = holds.serve(session, scope, request, false);
+        if (served != null) {
+            response.room(served.resultNow().length).put(served.resultNow());
+        }
+        return served != null;
+    }
+
     /// Has the engine take a request that it may park, or returns `null` if the policy has to be [asked][#ask] first.
     @Nullable CompletableFuture<byte[]> park(long allocation, ByteBuffer request) {
         EnginePermit permit = find(allocation);
-        CompletableFuture<byte[]> response = permit == null ? null : permit.park(request.duplicate().rewind());
+        CompletableFuture<byte[]> response = permit != null ? permit.park(request.duplicate().rewind())
+                : holds.serves(allocation) ? holds.serve(session, allocation, request.duplicate().rewind(), true) : null;
         if (response != null) {
             session.calls.increment();
         }

@@ -39,6 +39,8 @@ public final class LeaseDemand {
     /// Made when a lease first waits for its range, and when one first stalls.
     @Nullable Timer<Runnable> patience;
     @Nullable Timer<Runnable> stall;
+    /// Has it ask again at the gate of a lock.
+    @Nullable Timer<Runnable> turn;
     private int failedGenerations;
     private int failedGeneration;
 

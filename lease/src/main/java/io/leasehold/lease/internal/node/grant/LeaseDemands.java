@@ -1,8 +1,10 @@
 package io.leasehold.lease.internal.node.grant;
 
+import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.node.grant.NodeLease.State;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.LeaseGate;
 import io.leasehold.lease.internal.protocol.ControlCodec;
 import io.leasehold.lease.internal.protocol.ControlMessage.Failed;
 import io.leasehold.lease.internal.protocol.ControlMessage.Reason;
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps the valid lease requests of a [LeaseShard] while they wait, and responds to them.
 public final class LeaseDemands {
+    /// A lease asks so often at the gate of a lock.
+    private static final long TURN_NANOS = 5_000_000;
+
     private final long sessionTermNanos;
     private final LongSupplier clock;
     private final LeaseRegister register;
@@ -70,13 +75,42 @@ public final class LeaseDemands {
         NodeLease base = demand.base;
         for (int i = 0; i < demand.leases.size() && !demand.isOver; i++) {
             NodeLease lease = demand.leases.get(i);
-            if (lease.state == State.STALLED && !register.claim(lease, base)) {
+            boolean isNew = lease.state == State.STALLED;
+            if (isNew && !register.claim(lease, base)) {
                 refuse(demand, Reason.UPGRADE_CONFLICT,
                         "another upgrade to EXCLUSIVE overlaps lease " + Objects.requireNonNull(base).id() + ", and came first");
+            } else if (isNew && !isAdmitted(demand, lease)) {
+                awaitTurn(demand, lease);
             } else if (lease.state == State.WAITING) {
                 awaitRange(demand);
             }
         }
+    }
+
+    private static boolean isAdmitted(LeaseDemand demand, NodeLease lease) {
+        LeaseGate gate = lease.space.gate();
+        return gate == null || lease.mode() != LeaseMode.EXCLUSIVE
+                || gate.admits(() -> demand.session.leases.sorted().stream().anyMatch(other -> other.space == lease.space),
+                        demand.patienceEndsNanos);
+    }
+
+    /// The lease gives its range up meanwhile, since its claim would bar the others who wait for the lock.
+    private void awaitTurn(LeaseDemand demand, NodeLease lease) {
+        register.unclaim(lease);
+        lease.state = State.STALLED;
+        long nowNanos = clock.getAsLong();
+        if (demand.patienceEndsNanos - nowNanos <= 0) {
+            refuse(demand, Reason.CONFLICT, "the lock was not free in time");
+            return;
+        }
+        if (demand.turn == null) {
+            demand.turn = new Timer<>(() -> {
+                if (!demand.isOver) {
+                    submit(demand);
+                }
+            });
+        }
+        timerQueue.set(demand.turn, nowNanos + Math.min(TURN_NANOS, demand.patienceEndsNanos - nowNanos));
     }
 
     private void awaitRange(LeaseDemand demand) {
@@ -179,7 +213,7 @@ public final class LeaseDemands {
         demand.outcome.decided(true);
         demand.session.answer(demand.requestId, demand.reply(demand.session.partition.replies, nowNanos));
         // The timers of a request that has waited may be due in this very turn.
-        boolean hasWaited = demand.patience != null || demand.stall != null;
+        boolean hasWaited = demand.patience != null || demand.stall != null || demand.turn != null;
         for (int i = 0; i < demand.leases.size(); i++) {
             demand.leases.get(i).demand = null;
         }
@@ -197,6 +231,9 @@ public final class LeaseDemands {
         }
         if (demand.stall != null) {
             timerQueue.cancel(demand.stall);
+        }
+        if (demand.turn != null) {
+            timerQueue.cancel(demand.turn);
         }
     }
 

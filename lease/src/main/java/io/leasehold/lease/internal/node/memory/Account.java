@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class Account {
     /// A small quota still allows so many names.
     private static final int NAMES_MIN = 64;
+    private static final int NODE_CLAIMS = 1 << 16;
     // What the node's records take of the Java heap. A chunk also has a bit for each granule.
     private static final long NAME_BYTES = 1 << 10;
     private static final long HEAP_BYTES = 2 << 10;
@@ -123,6 +124,17 @@ public final class Account {
     /// Changes the number of its leases, whatever its quota is.
     public void addLeases(int change) {
         leases.addAndGet(change);
+    }
+
+    /// How many holders and waiters of locks it may have now. Each counts as a lease, and they have the share that names have.
+    public long claimsMax(long nodeBytes) {
+        return mayAddLeases(1) && hasBookkeepingRoom() ? namesMax(nodeBytes, NODE_CLAIMS) : 0;
+    }
+
+    /// Any thread may call it.
+    public void addClaims(int change) {
+        addLeases(change);
+        bookkeeping.add(change * NAME_BYTES);
     }
 
     public String describeLeaseLimit() {

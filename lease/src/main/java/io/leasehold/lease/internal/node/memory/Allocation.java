@@ -63,6 +63,7 @@ public final class Allocation extends Interval {
     private int finalLeases;
     private boolean isCondemned;
     private boolean isPending;
+    private @Nullable LeaseGate gate;
     /// Its state in the heap, if it is a chunk.
     @Nullable HeapChunk chunk;
 
@@ -153,6 +154,15 @@ public final class Allocation extends Interval {
 
     public void setPending(boolean is) {
         isPending = is;
+    }
+
+    /// `null` unless it is the memory of a lock.
+    public @Nullable LeaseGate gate() {
+        return gate;
+    }
+
+    public void setGate(@Nullable LeaseGate changed) {
+        gate = changed;
     }
 
     public boolean isCatalogueEntry() {

@@ -6,7 +6,9 @@ import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,7 @@ public final class Acquaintance {
     private final Supplier<Session> connection;
     private final Pacing pacing;
     private final Cache<String, Spec> seen = CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(NAMES_MAX).build();
+    private final Map<Class<?>, Object> attachments = new ConcurrentHashMap<>();
     private volatile @Nullable ClusterClient known;
     private volatile boolean hasHadLock;
 
@@ -61,5 +64,10 @@ public final class Acquaintance {
 
     public void noteLock() {
         hasHadLock = true;
+    }
+
+    /// What a higher layer keeps about the nodes for as long as the client lives. A static table would keep the client alive.
+    public <T> T attachment(Class<T> type, Supplier<T> first) {
+        return type.cast(attachments.computeIfAbsent(type, _ -> first.get()));
     }
 }

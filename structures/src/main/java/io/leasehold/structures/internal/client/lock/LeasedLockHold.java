@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps a hold on an unreplicated lock. Thread-safe.
+/// Keeps a hold on an unreplicated lock at a node without the machine of holds. Thread-safe.
 ///
 /// No lease outlives the node's longest term, and between two leases on one range a waiting client would get its turn. So a lock has two
 /// cells. A client needs both at once to begin, and then keeps one. From time to time it leases the other before it gives that one up.
@@ -83,7 +83,7 @@ public final class LeasedLockHold implements NodeHold {
     /// @throws LeaseConflictException if the lock was freed meanwhile; even `tryLock` then has to try again
     public static Optional<LeasedLockHold> begin(Session session, String name, Duration timeout, InstantSource wallClock, Pacing pacing) {
         boolean isOfCluster = session.isOfCluster();
-        Session node = isOfCluster ? LockNode.of(session, pacing) : session;
+        Session node = isOfCluster ? LockNode.of(session, session, pacing) : session;
         if (node != null) {
             Duration life = lifeAt(node);
             FoundLock<Lease> found = node.takeFreeLock(name, isOfCluster ? pacing.random().nextLong() | 1 : 0, termWithin(life), life,

@@ -21,13 +21,15 @@ public final class LockNode {
     }
 
     /// Returns the session's part at that node; `null` if the node may be down, and all registrars have to be asked.
-    static @Nullable Session of(Session cluster, Pacing pacing) {
+    ///
+    /// @param own the client's lasting session, from which `cluster` derives
+    static @Nullable Session of(Session own, Session cluster, Pacing pacing) {
         long nowNanos = pacing.clock().getAsLong();
-        Long comparedNanos = COMPARED_NANOS.get(cluster);
+        Long comparedNanos = COMPARED_NANOS.get(own);
         Roster roster = cluster.roster();
         if (comparedNanos == null || nowNanos - comparedNanos >= TRUST_NANOS) {
             roster.compare();
-            COMPARED_NANOS.put(cluster, nowNanos);
+            COMPARED_NANOS.put(own, nowNanos);
         }
         int node = roster.lockNode();
         return roster.isConnected(node) && roster.seemsWell(node) ? cluster.on(node) : null;

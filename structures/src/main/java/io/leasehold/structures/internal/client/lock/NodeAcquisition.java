@@ -1,29 +1,85 @@
 package io.leasehold.structures.internal.client.lock;
 
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.client.holds.HoldClaim;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Takes a lock from single volatile nodes for one acquisition, in the way that each of them knows. One thread at a time makes attempts.
 final class NodeAcquisition {
+    /// A short timeout of the handle does not cut the wait for one response shorter.
+    private static final TimeLimit RESPONSE_LIMIT_MIN = TimeLimit.fixed(Duration.ofSeconds(1));
+
     private final Opener opener;
     private final String name;
+    private final TimeLimit outageLimit;
     private final InstantSource wallClock;
+    /// The claims that no attempt has handed out. This guards them, and the next field.
+    private final Map<NodeArbiter, HoldClaim> claims = new LinkedHashMap<>(2);
+    private boolean isAbandoned;
+    /// Where [#beginIfFree] has just found the lock taken.
+    private volatile @Nullable NodeArbiter takenAt;
 
     NodeAcquisition(Opener opener, String name, TimeLimit outageLimit, InstantSource wallClock) {
         this.opener = opener;
         this.name = name;
+        this.outageLimit = outageLimit;
         this.wallClock = wallClock;
     }
 
     /// Tries to begin a hold, for up to `timeout` and a short time at most: on the cluster's lock if `session` is of a cluster, and
     /// otherwise on its node's own.
     Optional<NodeHold> attempt(Session session, Duration timeout) {
-        return attemptByLeases(session, timeout).map(NodeHold.class::cast);
+        Session part = session.isOfCluster() ? lockNodeOf(session) : session.successor(Duration.ZERO);
+        if (!part.offersHolds() || !LockCells.fitsMachine(name, session.isOfCluster())) {
+            return attemptByLeases(session, timeout).map(NodeHold.class::cast);
+        }
+        NodeArbiter arbiter = NodeArbiter.of(opener, session, part, wallClock);
+        boolean isKnownTaken = arbiter.equals(takenAt) && !timeout.isPositive();
+        takenAt = null;
+        TimeLimit limit = outageLimit.allowed().compareTo(RESPONSE_LIMIT_MIN.length()) < 0 ? RESPONSE_LIMIT_MIN : outageLimit;
+        return isKnownTaken ? Optional.empty() : attempt(arbiter, timeout, limit.start(opener.pacing(), what()));
+    }
+
+    private Session lockNodeOf(Session cluster) {
+        Session now = cluster.successor(Duration.ZERO);
+        Session part = LockNode.of(opener.session(), now, opener.pacing());
+        if (part != null) {
+            return part;
+        }
+        // The lookup asks all registrars, which may know that the node has left.
+        boolean _ = Opener.has(now, AccessPolicy.Kind.NAMED, ReservedNames.LOCK_PREFIX + name);
+        return now.on(now.roster().lockNode());
+    }
+
+    private String what() {
+        return "acquiring lock '" + name + "'";
+    }
+
+    private Optional<NodeHold> attempt(NodeArbiter arbiter, Duration timeout, RetryDeadline deadline) {
+        HoldClaim claim = claimAt(arbiter);
+        return claim != null && claim.attempt(timeout, deadline) && handOut(arbiter)
+                ? Optional.of(new ClaimedHold(claim, !arbiter.hasSeenPeers())) : Optional.empty();
+    }
+
+    private synchronized @Nullable HoldClaim claimAt(NodeArbiter arbiter) {
+        return isAbandoned ? null : claims.computeIfAbsent(arbiter, _ -> arbiter.client.claim(name));
+    }
+
+    /// Returns false if the claim has been abandoned.
+    private synchronized boolean handOut(NodeArbiter arbiter) {
+        return claims.remove(arbiter) != null;
     }
 
     Optional<LeasedLockHold> attemptByLeases(Session session, Duration timeout) {
@@ -34,11 +90,26 @@ final class NodeAcquisition {
 
     /// Takes a connected node's own lock if it is free, and waits up to `timeoutNanos` for the one response.
     Optional<NodeHold> beginIfFree(Session node, long timeoutNanos) {
-        return LeasedLockHold.beginIfFree(node.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, timeoutNanos, wallClock)
-                .map(NodeHold.class::cast);
+        Session part = node.successor(Duration.ZERO);
+        if (!part.offersHolds() || !LockCells.fitsMachine(name, false)) {
+            return LeasedLockHold.beginIfFree(part, ReservedNames.LOCK_PREFIX + name, timeoutNanos, wallClock).map(NodeHold.class::cast);
+        }
+        NodeArbiter arbiter = NodeArbiter.of(opener, node, part, wallClock);
+        Optional<NodeHold> begun =
+                attempt(arbiter, Duration.ZERO, TimeLimit.fixed(Duration.ofNanos(timeoutNanos)).startWhole(opener.pacing(), what()));
+        takenAt = begun.isEmpty() ? arbiter : null;
+        return begun;
     }
 
-    /// Gives up each place in line, also of an attempt that is still running. Any thread may call it.
+    /// Gives up each place in line, also of an attempt that is still running. Holds that attempts have returned stay. Any thread may call
+    /// it.
     void abandon() {
+        List<HoldClaim> left;
+        synchronized (this) {
+            isAbandoned = true;
+            left = List.copyOf(claims.values());
+            claims.clear();
+        }
+        left.forEach(HoldClaim::abandon);
     }
 }

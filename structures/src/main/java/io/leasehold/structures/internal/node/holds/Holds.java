@@ -258,6 +258,10 @@ public final class Holds {
         return clients.values().stream().flatMap(client -> client.claims.values().stream()).map(Claim::row);
     }
 
+    public int countOf(String principal) {
+        return principals.count(principal);
+    }
+
     public long heapBytes() {
         return CLAIM_HEAP_BYTES * principals.size();
     }

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.node.provider;
 
 import io.leasehold.lease.internal.resident.Resident;
+import io.leasehold.lease.internal.resident.ResidentHolds;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.lease.internal.resident.ResidentProvider;
 import io.leasehold.structures.internal.format.counter.CounterRoot;
@@ -11,6 +12,7 @@ import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.format.queue.QueueShape;
 import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.node.holds.VolatileHolds;
 import io.leasehold.structures.internal.node.machine.MachineDriver;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import java.lang.foreign.MemorySegment;
@@ -42,6 +44,11 @@ public final class StructureProvider implements ResidentProvider {
     @Override
     public Resident attach(ResidentMemory memory) {
         return new ServedStructure(memory, machines, (structure, caller) -> new ServedClient(structure, handles, promises, caller));
+    }
+
+    @Override
+    public ResidentHolds holds(ResidentHolds.Host host) {
+        return new VolatileHolds(host);
     }
 
     /// A 0.1.0 client would try to create a map itself, which it cannot do in a root from which the directory can move.

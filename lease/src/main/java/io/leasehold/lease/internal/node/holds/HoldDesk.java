@@ -1,0 +1,217 @@
+package io.leasehold.lease.internal.node.holds;
+
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.grant.NodeSession;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.resident.GrantedTerms;
+import io.leasehold.lease.internal.resident.ResidentHolds;
+import io.leasehold.lease.internal.resident.ResidentProvider;
+import io.leasehold.lease.internal.time.TimerQueue;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps a volatile node's machines of holds. Any thread may [#serve] a request, and the control thread does all else.
+public final class HoldDesk {
+    /// The most acquisitions of a session that await the policy together.
+    static final int QUESTIONS_MAX = 256;
+    private static final long TICK_NANOS = 100_000_000;
+    /// Nothing tells a line that a lease has ended.
+    private static final long BARRED_TICK_NANOS = 10_000_000;
+
+    private final AccessPolicy policy;
+    private final long nodeBytes;
+    private final boolean isOffered;
+    private final Host host;
+    private final HoldTime time;
+    private final HoldScope own;
+    private final HoldScope ofCluster;
+    private final TimerQueue.Timer<Runnable> timer = new TimerQueue.Timer<>(this::tick);
+    private final Map<NodeSession, HoldCaller> callers = new HashMap<>();
+    private final Set<NodeSession> newLockers = new LinkedHashSet<>();
+    private boolean isTicking;
+
+    /// What the node lends to its holds.
+    ///
+    /// @param provider `null` unless the node offers holds
+    public record Host(@Nullable ResidentProvider provider, GrantedTerms terms, InstantSource wallClock, LongSupplier systemClock,
+            Executor controlThread, TimerQueue<Runnable> timerQueue) {
+    }
+
+    public HoldDesk(NodeOptions options, NodeMemory memory, Host host) {
+        policy = options.policy();
+        nodeBytes = memory.bytes();
+        isOffered = host.provider != null;
+        this.host = host;
+        time = new HoldTime(options, host.systemClock, host.terms);
+        own = new HoldScope(this, false, memory, time, host.wallClock, host.provider);
+        ofCluster = new HoldScope(this, true, memory, time, host.wallClock, host.provider);
+    }
+
+    /// Whether calls with this allocation are for a machine.
+    public boolean serves(long allocation) {
+        return (allocation == ResidentHolds.OWN || allocation == ResidentHolds.OF_CLUSTER) && isOffered;
+    }
+
+    /// Returns `null` if the control thread has to [ask the policy][#askPolicy] first, or to say that the session has ended.
+    public synchronized @Nullable CompletableFuture<byte[]> serve(NodeSession session, long allocation, ByteBuffer request,
+            boolean mayPark) {
+        HoldCaller caller = callers.get(session);
+        if (caller == null) {
+            return null;
+        }
+        if (allocation == ResidentHolds.OWN && !caller.hasUsedOwnLocks) {
+            caller.hasUsedOwnLocks = true;
+            newLockers.add(session);
+        }
+        CompletableFuture<byte[]> response = scope(allocation == ResidentHolds.OF_CLUSTER).machine.serve(request, caller, mayPark);
+        if (!isTicking) {
+            isTicking = true;
+            host.controlThread.execute(() -> host.timerQueue.set(timer, time.nanos() + TICK_NANOS));
+        }
+        return response;
+    }
+
+    private HoldScope scope(boolean isOfCluster) {
+        return isOfCluster ? ofCluster : own;
+    }
+
+    private synchronized void tick() {
+        boolean isOwnBarred = own.machine.advance();
+        boolean isBarred = ofCluster.machine.advance() || isOwnBarred;
+        isTicking = !own.machine.isIdle() || !ofCluster.machine.isIdle();
+        if (isTicking) {
+            host.timerQueue.set(timer, time.nanos() + (isBarred ? BARRED_TICK_NANOS : TICK_NANOS));
+        }
+    }
+
+    public synchronized void begin(NodeSession session) {
+        callers.put(session, new HoldCaller(session, policy, nodeBytes));
+    }
+
+    /// The claims that the session has made stay, since they belong to its client.
+    public synchronized void end(NodeSession session) {
+        callers.remove(session);
+    }
+
+    public synchronized void askPolicy(NodeSession session) {
+        Optional.ofNullable(callers.get(session)).ifPresent(HoldCaller::askPolicy);
+    }
+
+    /// Applies the current credentials and policy to all claims.
+    public synchronized void review() {
+        callers.values().forEach(HoldCaller::forgetDecisions);
+        own.machine.review();
+        ofCluster.machine.review();
+    }
+
+    /// Tells the machines what the node knows of its cluster.
+    public synchronized void setStanding(boolean isLockNode, boolean hasPeers) {
+        own.setStanding(true, hasPeers);
+        ofCluster.setStanding(isLockNode, hasPeers);
+    }
+
+    /// Stops serving the cluster's locks until the next [#setStanding], unless one is held or awaited. Returns whether it has.
+    public synchronized boolean tryRetire() {
+        boolean isIdle = ofCluster.machine.isIdle();
+        if (isIdle) {
+            ofCluster.setStanding(false, ofCluster.hasPeers());
+        }
+        return isIdle;
+    }
+
+    /// The sessions that have begun to use the node's own locks since the last call.
+    public synchronized List<NodeSession> takeNewLockers() {
+        List<NodeSession> taken = List.copyOf(newLockers);
+        newLockers.clear();
+        return taken;
+    }
+
+    public synchronized boolean hasOwnClaims() {
+        return !own.machine.isIdle();
+    }
+
+    public synchronized boolean hasOwnClaims(NodeSession session) {
+        HoldCaller caller = callers.get(session);
+        return caller != null && own.machine.hasClaimsOf(caller);
+    }
+
+    public synchronized Set<String> names(boolean isOfCluster) {
+        return scope(isOfCluster).machine.names();
+    }
+
+    /// The session by which the holder of a lock has last called, or else the first in its line.
+    public synchronized @Nullable NodeSession firstOf(String name, boolean isOfCluster) {
+        return scope(isOfCluster).machine.firstOf(name) instanceof HoldCaller caller ? caller.session : null;
+    }
+
+    /// As [#firstOf] for a holder alone, of the node's own lock or else of the cluster's.
+    public synchronized @Nullable NodeSession holderOf(String name) {
+        return own.machine.isHeld(name) ? firstOf(name, false) : ofCluster.machine.isHeld(name) ? firstOf(name, true) : null;
+    }
+
+    // ---- the memory of locks
+
+    /// Takes note of named memory that has just got its name.
+    ///
+    /// @param creator `null` if the node has made it
+    public synchronized void named(Allocation space, @Nullable NodeSession creator) {
+        String name = space.target().name();
+        if (ReservedNames.isLock(name, space.lengthBytes())) {
+            boolean isPart = ReservedNames.isLikePart(name);
+            String lock = name.substring(ReservedNames.LOCK_PREFIX.length(), isPart ? name.lastIndexOf('@') : name.length());
+            space.setGate(scope(isPart).add(lock, space, creator == null ? null : creator.id));
+        }
+    }
+
+    /// Takes the lock from its holder in the machine, since a session frees its memory.
+    public synchronized void destroy(Allocation space, NodeSession session) {
+        if (space.gate() instanceof HoldScope.Cells cells) {
+            cells.destroyBy(session.id);
+        }
+    }
+
+    /// Comes before memory is freed or loses its name.
+    public void unnamed(Allocation space) {
+        if (space.gate() instanceof HoldScope.Cells cells) {
+            synchronized (this) {
+                cells.forget();
+            }
+            space.setGate(null);
+        }
+    }
+
+    /// Whether the machine has a holder or a line for the lock of this memory.
+    public synchronized boolean isClaimed(Allocation space) {
+        return space.gate() instanceof HoldScope.Cells cells && cells.isClaimed();
+    }
+
+    /// Passes the latest token of a lock to `action`, while the machine draws no other.
+    public synchronized void withLastToken(Allocation space, LongConsumer action) {
+        if (space.gate() instanceof HoldScope.Cells cells) {
+            action.accept(cells.lastToken());
+        }
+    }
+
+    /// Runs `action` if the lock of this memory is free as far as the machine knows, which it stays meanwhile. Returns whether it has.
+    public synchronized boolean ifFree(Allocation space, Runnable action) {
+        boolean isFree = !time.isInGrace() && !isClaimed(space);
+        if (isFree) {
+            action.run();
+        }
+        return isFree;
+    }
+}

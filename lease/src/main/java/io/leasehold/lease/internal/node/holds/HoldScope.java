@@ -1,0 +1,177 @@
+package io.leasehold.lease.internal.node.holds;
+
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import io.leasehold.lease.internal.names.LockCells;
+import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.LeaseGate;
+import io.leasehold.lease.internal.node.memory.NodeMemory;
+import io.leasehold.lease.internal.resident.ResidentHolds;
+import io.leasehold.lease.internal.resident.ResidentProvider;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Makes one lock of a name in the machine and of the memory that earlier clients lease. The lock of its [HoldDesk] guards it.
+///
+/// A lease on the memory bars the machine, and a holder in the machine keeps leases off. When both kinds of client wait, they take turns.
+/// The memory always has the latest token.
+final class HoldScope implements ResidentHolds.Host {
+    /// A lease that waits asks again several times within this.
+    private static final long WISH_NANOS = 50_000_000;
+    /// The longest that a silent client counts on its lease of a cell.
+    private static final int LEASED_TERM_MILLIS = 6000;
+
+    final ResidentHolds machine;
+    private final Object lock;
+    private final boolean isOfCluster;
+    private final NodeMemory memory;
+    private final HoldTime time;
+    private final HoldTokens tokens;
+    /// A cluster's lock has several for a moment if clients race to create it.
+    private final ListMultimap<String, Cells> cells = ArrayListMultimap.create();
+    private boolean isInCharge = true;
+    private boolean hasPeers;
+
+    /// The memory of a lock.
+    final class Cells implements LeaseGate {
+        private final String name;
+        private final Allocation space;
+        /// Until the first lease, this session may take the memory back without meaning to destroy the lock.
+        private @Nullable UUID creator;
+        private boolean isTurnOfLeases = true;
+        private long wishEndsNanos = time.nanos();
+
+        private Cells(String name, Allocation space, @Nullable UUID creator) {
+            this.name = name;
+            this.space = space;
+            this.creator = creator;
+        }
+
+        @Override
+        public boolean admits(BooleanSupplier hasLease, long patienceEndsNanos) {
+            synchronized (lock) {
+                // A client needs both cells to begin, and goes from one to the other while it holds the lock.
+                boolean isAdmitted = !time.isInGrace() && !machine.isHeld(name)
+                        && (isTurnOfLeases || !machine.isAwaited(name) || hasLease.getAsBoolean());
+                long nowNanos = time.nanos();
+                if (isAdmitted) {
+                    time.record(LEASED_TERM_MILLIS);
+                    creator = null;
+                    isTurnOfLeases = false;
+                }
+                wishEndsNanos = nowNanos + (isAdmitted ? 0 : Math.min(WISH_NANOS, patienceEndsNanos - nowNanos));
+                return isAdmitted;
+            }
+        }
+
+        private boolean bars() {
+            return space.isLeased() || (isTurnOfLeases && wishEndsNanos - time.nanos() > 0);
+        }
+
+        boolean isClaimed() {
+            return machine.isHeld(name) || machine.isAwaited(name);
+        }
+
+        long lastToken() {
+            return Math.max(memory.firstWord(space), tokens.last(name));
+        }
+
+        /// Lets the node free the memory when it is unused.
+        private void mark() {
+            if (memory.word(space, Long.BYTES) == 0) {
+                memory.setWord(space, Long.BYTES, ReservedNames.LOCK_MARK);
+            }
+        }
+
+        void destroyBy(UUID session) {
+            if (!isOfCluster || !session.equals(creator)) {
+                machine.destroy(name);
+            }
+        }
+
+        void forget() {
+            if (memory.word(space, Long.BYTES) == ReservedNames.LOCK_MARK) {
+                tokens.inherit(memory.firstWord(space));
+            }
+            cells.remove(name, this);
+        }
+    }
+
+    HoldScope(Object lock, boolean isOfCluster, NodeMemory memory, HoldTime time, InstantSource wallClock,
+            @Nullable ResidentProvider provider) {
+        this.lock = lock;
+        this.isOfCluster = isOfCluster;
+        this.memory = memory;
+        this.time = time;
+        tokens = new HoldTokens(wallClock);
+        machine = provider == null ? new NoHolds() : provider.holds(this);
+    }
+
+    Cells add(String name, Allocation space, @Nullable UUID creator) {
+        Cells added = new Cells(name, space, creator);
+        cells.put(name, added);
+        if (added.isClaimed()) {
+            added.mark();
+        }
+        return added;
+    }
+
+    private List<Cells> cellsOf(String name) {
+        return cells.containsKey(name) ? cells.get(name) : List.of();
+    }
+
+    void setStanding(boolean isNowInCharge, boolean hasNowPeers) {
+        isInCharge = isNowInCharge;
+        hasPeers = hasNowPeers;
+    }
+
+    @Override
+    public long listenedNanos() {
+        return time.listenedNanos();
+    }
+
+    @Override
+    public int approve(int termMillis) {
+        return time.approve(termMillis);
+    }
+
+    @Override
+    public long nextToken(String name, long clientMicros) {
+        List<Cells> all = cellsOf(name);
+        long stored = 0;
+        for (Cells one : all) {
+            stored = Math.max(stored, one.lastToken());
+        }
+        long token = tokens.next(name, stored, clientMicros);
+        for (Cells one : all) {
+            memory.setWord(one.space, 0, token);
+            one.mark();
+            one.isTurnOfLeases = true;
+        }
+        return token;
+    }
+
+    @Override
+    public boolean isBarred(String name) {
+        return !isInCharge || time.isInGrace() || (cells.containsKey(name) && cells.get(name).stream().anyMatch(Cells::bars));
+    }
+
+    @Override
+    public boolean isName(String name) {
+        return LockCells.fitsMachine(name, isOfCluster);
+    }
+
+    @Override
+    public boolean isInCharge() {
+        return isInCharge;
+    }
+
+    @Override
+    public boolean hasPeers() {
+        return hasPeers;
+    }
+}

@@ -1,0 +1,87 @@
+package io.leasehold.lease.internal.resident;
+
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Decides who holds the locks of one *scope* of a volatile node: the node's own, or its cluster's. The node lets one thread at a time use
+/// it.
+public interface ResidentHolds {
+    /// What calls give as their allocation to reach a scope.
+    long OWN = -1;
+    long OF_CLUSTER = -2;
+
+    /// Runs a request, which may hold anything. It does not throw.
+    ///
+    /// @param mayPark whether the response may come later
+    /// @return `null` if it has done nothing, because the caller's [right][Client#mayHold] is not known yet
+    @Nullable CompletableFuture<byte[]> serve(ByteBuffer request, Client caller, boolean mayPark);
+
+    /// Ends the claims of silent clients, and serves the lines that are no longer barred. Returns whether one still is.
+    boolean advance();
+
+    /// Ends the claims that their clients are no longer [entitled to][Client#isEntitled].
+    void review();
+
+    /// Takes a lock from its holder.
+    void destroy(String name);
+
+    /// Whether a client holds the lock, or may still believe so.
+    boolean isHeld(String name);
+
+    boolean isAwaited(String name);
+
+    /// The holder of a lock, or else the first in its line.
+    @Nullable Client firstOf(String name);
+
+    /// The locks that are held or awaited.
+    Set<String> names();
+
+    boolean hasClaimsOf(Client caller);
+
+    /// Whether nothing is left that needs [#advance].
+    boolean isIdle();
+
+    /// What the node supplies to a scope.
+    interface Host {
+        /// A monotonic clock that stands still while the node is paused.
+        long listenedNanos();
+
+        /// The term that the node grants in place of this one.
+        int approve(int termMillis);
+
+        /// Draws the token of a hold that begins now.
+        ///
+        /// @param clientMicros a recent time of a client's wall clock
+        long nextToken(String name, long clientMicros);
+
+        /// Whether the lock may get no holder now.
+        boolean isBarred(String name);
+
+        boolean isName(String name);
+
+        /// Whether the node is the one that decides on this scope.
+        boolean isInCharge();
+
+        /// Whether the node knows of a cluster.
+        boolean hasPeers();
+    }
+
+    /// The session by which a client has called. It stays usable after the session's end.
+    interface Client {
+        String principal();
+
+        /// Whether the policy allows one acquisition; `null` if the control thread has to ask it first.
+        @Nullable Boolean mayHold(String name);
+
+        /// Whether the principal's credentials and rights still cover a claim. Only [#review] may ask.
+        boolean isEntitled(String name);
+
+        /// How many claims the principal may have now.
+        long claimsMax();
+
+        /// Charges the principal for more or fewer claims.
+        void charge(int change);
+    }
+}

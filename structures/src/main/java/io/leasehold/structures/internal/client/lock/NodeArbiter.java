@@ -1,0 +1,159 @@
+package io.leasehold.structures.internal.client.lock;
+
+import com.google.common.base.Throwables;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.structures.internal.client.holds.Arbiter;
+import io.leasehold.structures.internal.client.holds.HoldClient;
+import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.holds.HoldCalls;
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.retry.Retry;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.net.ConnectException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Reaches one run of a volatile node about its own locks or its cluster's, through whichever session the client has there. Thread-safe.
+final class NodeArbiter implements Arbiter {
+    /// A watch ends so long after its time if the node is silent.
+    private static final Duration WATCH_SLACK = Duration.ofSeconds(3);
+
+    final HoldClient client;
+    private final int node;
+    private final long epoch;
+    private volatile Way way;
+    private volatile boolean hasSeenPeers;
+
+    /// How the latest acquisition has come to the node.
+    ///
+    /// @param session of the cluster for the cluster's locks, and else of the node
+    private record Way(Session session, InstantSource wallClock) {
+    }
+
+    private record Key(int node, boolean isOfCluster, int termMillis) {
+    }
+
+    private record Known(Map<Key, NodeArbiter> byKey) {
+    }
+
+    private NodeArbiter(Opener opener, Way way, int node, long epoch) {
+        this.way = way;
+        this.node = node;
+        this.epoch = epoch;
+        client = new HoldClient(this, opener.holdTermMillis(), opener.pacing());
+    }
+
+    /// The one that all locks of a client share at the node of `part`.
+    static NodeArbiter of(Opener opener, Session session, Session part, InstantSource wallClock) {
+        int node = part.nodes().getFirst();
+        long epoch = part.epoch();
+        Way way = new Way(session, wallClock);
+        NodeArbiter arbiter = opener.acquaintance().attachment(Known.class, () -> new Known(new ConcurrentHashMap<>())).byKey.compute(
+                new Key(node, session.isOfCluster(), opener.holdTermMillis()),
+                (_, known) -> known != null && known.epoch == epoch ? known : new NodeArbiter(opener, way, node, epoch));
+        arbiter.way = way;
+        return arbiter;
+    }
+
+    /// Whether any response so far has said that the node knows of a cluster.
+    boolean hasSeenPeers() {
+        return hasSeenPeers;
+    }
+
+    @Override
+    public HoldResponse ask(HoldRequest request, RetryDeadline deadline) {
+        try {
+            return askOnce(request, deadline);
+        } catch (LeaseException e) {
+            if (request instanceof HoldRequest.Acquire) {
+                // The acquisition tries again by itself, since it may have to turn to another node.
+                throw e instanceof NodeRestartedException ? NodeUnavailableException.of(String.valueOf(e.getMessage()), e) : e;
+            }
+            return Retry.after(e, deadline, NodeArbiter::retries, () -> askOnce(request, deadline));
+        }
+    }
+
+    /// Nothing listens at the port of a node that has ended, and its next run may not know that it has to wait.
+    private static boolean retries(LeaseException failure, RetryDeadline deadline) {
+        if (Throwables.getCausalChain(failure).stream().anyMatch(ConnectException.class::isInstance)) {
+            throw NodeRestartedException.of("the node refuses connections, so it has ended");
+        }
+        return Retry.REPEATABLE.retries(failure, deadline);
+    }
+
+    private HoldResponse askOnce(HoldRequest request, RetryDeadline deadline) {
+        ResidentCaller caller = caller();
+        byte[] bytes = encode(request);
+        long nanos = Math.max(1, deadline.remainingNanos());
+        ResidentCaller.BriefCall call = caller.callEngineBriefly(StructureCalls.PROVIDER, ByteBuffer.wrap(bytes), true, false, nanos);
+        if (call != null) {
+            ByteBuffer response = call.response();
+            // A call that has ended before its time has failed, and says why.
+            if (response == null && deadline.remainingNanos() <= 0) {
+                throw deadline.unavailable("the node has not responded", null);
+            }
+            return decode(response != null ? response : call.outcome().get());
+        }
+        if (!caller.hasStream() || bytes.length > ResidentCaller.REQUEST_BYTES_MAX) {
+            return decode(caller.callEngine(StructureCalls.PROVIDER, ByteBuffer.wrap(bytes), true, Duration.ofNanos(nanos)));
+        }
+        try {
+            // On this stream a renewal waits behind none of the session's data, and costs the node no thread.
+            return decode(ByteBuffer.wrap(caller.park(ResidentCaller.PARKING, bytes, true, Duration.ofNanos(nanos), 0).join()));
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException failure ? failure : e;
+        }
+    }
+
+    @Override
+    public CompletableFuture<HoldResponse> watch(HoldRequest.Watch request) {
+        return caller().park(ResidentCaller.PARKING, encode(request), false, WATCH_SLACK.plusMillis(request.millis()), 0)
+                .thenApply(response -> decode(ByteBuffer.wrap(response)));
+    }
+
+    private ResidentCaller caller() {
+        Session session = way.session;
+        if (session.isOfCluster() && session.roster().lockNode() != node) {
+            throw NodeRestartedException.of("node " + node + " no longer keeps the locks of its cluster");
+        }
+        Session part = session.isOfCluster() ? session.successor(Duration.ZERO).on(node) : session.successor(Duration.ZERO);
+        ResidentCaller caller = part.holds(session.isOfCluster(), epoch);
+        if (caller == null) {
+            throw NodeRestartedException.of("node " + node + " has restarted, and has forgotten its locks");
+        }
+        return caller;
+    }
+
+    private byte[] encode(HoldRequest request) {
+        return new HoldCalls.Asked(ChronoUnit.MICROS.between(Instant.EPOCH, way.wallClock.instant()), request).toBytes();
+    }
+
+    private HoldResponse decode(ByteBuffer bytes) {
+        HoldCalls.Decided decided = Decoder.read(bytes.slice(0, bytes.limit()), HoldCalls.Decided::decode);
+        String detail = decided.response() != null ? "" : "node " + node + ": " + decided.detail();
+        switch (decided.code()) {
+            case HoldCalls.ALONE -> { }
+            case HoldCalls.AMONG_PEERS -> hasSeenPeers = true;
+            case HoldCalls.DENIED -> throw AccessDeniedException.of(detail, null);
+            case HoldCalls.NOT_IN_CHARGE -> throw NodeRestartedException.of(detail);
+            default -> throw new IllegalArgumentException(detail);
+        }
+        return Objects.requireNonNull(decided.response());
+    }
+}

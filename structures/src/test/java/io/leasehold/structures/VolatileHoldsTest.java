@@ -1,0 +1,290 @@
+package io.leasehold.structures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.AccessPolicy;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.MemoryNode;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.Quota;
+import io.leasehold.lease.Session;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
+import io.leasehold.structures.internal.client.lock.LeasedLockHold;
+import io.leasehold.structures.internal.retry.SystemSources;
+import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.LockStep;
+import io.leasehold.testsupport.Relay;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Locks in the machine of a volatile node, and beside the clients that lease them.
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@SuppressWarnings("LockNotBeforeTry") // Closing the client releases what a failed check leaves held.
+final class VolatileHoldsTest {
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final NodeOptions NODE = NodeOptions.ofMemory(16 << 20);
+    private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+
+    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+
+    @AfterEach
+    void close() throws Exception {
+        threads.shutdownNow();
+        for (AutoCloseable each : opened.reversed()) {
+            each.close();
+        }
+    }
+
+    private <T extends AutoCloseable> T own(T resource) {
+        opened.add(resource);
+        return resource;
+    }
+
+    private int start(NodeOptions options) {
+        return own(MemoryNode.start(options)).address().port();
+    }
+
+    private String startNodes(boolean isCluster) {
+        return "127.0.0.1:" + start(NODE) + (isCluster ? ",127.0.0.1:" + start(NODE.withNode(1)) : "");
+    }
+
+    private Leasehold connect(String nodes, String principal) {
+        return own(Leasehold.builder().nodes(nodes).options(TCP).principal(principal).connect());
+    }
+
+    private static long tokenOfOneHold(RemoteLock lock) {
+        lock.lock();
+        long token = lock.token();
+        lock.unlock();
+        return token;
+    }
+
+    /// Takes the lock "l" as a client of 0.5.0 does.
+    private static Optional<LeasedLockHold> lease(Session session, Duration wait) {
+        return LeasedLockHold.begin(session, "lock/l", wait, InstantSource.system(), SystemSources.PACING);
+    }
+
+    @Test
+    void waitersAreServedInTheOrderOfTheirArrival() throws Exception {
+        Set<String> arrived = ConcurrentHashMap.newKeySet();
+        // A concurrent policy is asked in the step that puts the claim in line.
+        String node = "127.0.0.1:" + start(NODE.withPolicy(new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return !target.name().equals("lock/l") || arrived.add(principal) || arrived.contains(principal);
+            }
+
+            @Override
+            public boolean isConcurrent() {
+                return true;
+            }
+        }));
+        RemoteLock held = connect(node, "first").lock("l");
+        held.lock();
+        List<Future<Long>> tokens = new ArrayList<>();
+        for (String waiter : List.of("a", "b", "c", "d", "e")) {
+            RemoteLock lock = connect(node, waiter).lock("l");
+            tokens.add(threads.submit(() -> tokenOfOneHold(lock)));
+            Await.until(LONG, waiter + " is in line", () -> arrived.contains(waiter));
+        }
+
+        held.unlock();
+        long again = tokenOfOneHold(held);
+
+        for (int i = 0; i < tokens.size(); i++) {
+            assertThat(tokens.get(i).get()).isLessThan(i + 1 < tokens.size() ? tokens.get(i + 1).get() : again);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHoldOutlastsItsConnection_andItsSession(boolean endsSession) throws Exception {
+        MemoryNode node = own(MemoryNode.start(endsSession ? NODE.withTerms(NODE.maxTerm(), Duration.ofSeconds(1)) : NODE));
+        Relay relay = own(new Relay(node.address().port()));
+        RemoteLock lock = own(Leasehold.builder().nodes(relay.address()).options(TCP).holdTerm(LONG).connect()).lock("l");
+        lock.lock();
+        long token = lock.token();
+
+        relay.cut();
+        Await.until(LONG, "the outage to be felt", () -> endsSession ? node.counts().sessions() == 0 : relay.refusedCount() > 0);
+        relay.restore();
+
+        RemoteLock rival = connect("127.0.0.1:" + node.address().port(), "rival").lock("l");
+        assertThat(rival.tryLock()).isFalse();
+        assertThat(lock.isHeldByCurrentThread()).isTrue();
+        assertThat(lock.token()).isEqualTo(token);
+        lock.unlock();
+        assertThat(tokenOfOneHold(rival)).isGreaterThan(token);
+    }
+
+    @Test
+    void aHolderWithALongTermGivesUpAsSoonAsItsNodeHasEnded() {
+        Duration term = Duration.ofHours(1);
+        MemoryNode node = own(MemoryNode.start(NODE.withTerms(term, NODE.sessionTerm())));
+        RemoteLock lock =
+                own(Leasehold.builder().nodes("127.0.0.1:" + node.address().port()).options(TCP).holdTerm(term).connect()).lock("l");
+        lock.lock();
+
+        node.close();
+
+        assertThat(lock.whenLost()).succeedsWithin(LONG);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void eachStepTakesOneRoundTrip(boolean isCluster) throws Exception {
+        LockStep steps = own(isCluster ? new LockStep(start(NODE), start(NODE.withNode(1))) : new LockStep(start(NODE)));
+        Leasehold client = connect(steps.list(), "shop");
+        RemoteLock held = client.lockBuilder("held").open();
+        held.lock();
+        AtomicInteger orders = new AtomicInteger();
+        LockStep.Step order = () -> tokenOfOneHold(client.lock("order" + orders.incrementAndGet()));
+
+        assertThat(steps.fewest(2, order, order).roundTrips()).as("lock and unlock of a new name").isEqualTo(2);
+        assertThat(steps.fewest(1, order, () -> assertThat(client.lock("held").tryLock()).isFalse()).roundTrips()).isOne();
+    }
+
+    @Test
+    void aHandOverTakesOneMessage() throws Exception {
+        int port = start(NODE);
+        LockStep steps = own(new LockStep(port));
+        RemoteLock near = connect("127.0.0.1:" + port, "near").lock("l");
+        Leasehold far = connect(steps.list(), "far");
+        ExecutorService holder = own(Executors.newSingleThreadExecutor());
+        ExecutorService waiter = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+        own(waiter::shutdownNow);
+        RemoteLock awaited = far.lock("l");
+        AtomicReference<Future<?>> wait = new AtomicReference<>();
+
+        LockStep.Cost cost = steps.fewest(1, () -> {
+            if (wait.get() != null) {
+                waiter.submit(awaited::unlock).get();
+            }
+            holder.submit(near::lock).get();
+            long calls = far.session().roundTrips();
+            wait.set(waiter.submit(awaited::lock));
+            Await.until(LONG, "a request and a watch", () -> far.session().roundTrips() >= calls + 2);
+        }, () -> {
+            holder.submit(near::unlock).get();
+            wait.get().get();
+        });
+
+        assertThat(cost.roundTrips()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLeaseAndAClaimExcludeEachOther_andTokensGrowAcrossBoth(boolean isCluster) {
+        String nodes = startNodes(isCluster);
+        RemoteLock lock = connect(nodes, "current").lock("l");
+        Session earlier = connect(nodes, "earlier").session();
+        List<Long> tokens = new ArrayList<>();
+        for (int round = 0; round < 3; round++) {
+            lock.lock();
+            tokens.add(lock.token());
+            assertThat(lease(earlier, Duration.ofMillis(10L * round))).isEmpty();
+            lock.unlock();
+
+            LeasedLockHold leased = lease(earlier, Duration.ZERO).orElseThrow();
+            tokens.add(leased.token());
+            assertThat(lock.tryLock()).isFalse();
+            assertThat(leased.end()).isTrue();
+        }
+        assertThat(tokens).isSorted().doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void neitherKindOfClientStarvesTheOther(boolean isCluster) throws Exception {
+        String nodes = startNodes(isCluster);
+        List<Long> tokens = new CopyOnWriteArrayList<>();
+        AtomicInteger holders = new AtomicInteger();
+        List<AtomicInteger> turns = IntStream.range(0, 2).mapToObj(_ -> new AtomicInteger()).toList();
+        List<Future<?>> workers = new ArrayList<>();
+        for (int kind : List.of(0, 0, 1, 1)) {
+            Leasehold client = connect(nodes, "shop");
+            workers.add(threads.submit(() -> {
+                // Each kind keeps the lock busy until the other has had its turns too.
+                while (turns.stream().anyMatch(count -> count.get() < 10)) {
+                    RemoteLock lock = client.lock("l");
+                    LeasedLockHold leased = kind == 0 ? null : lease(client.session(), LONG).orElse(null);
+                    if (kind == 0) {
+                        lock.lock();
+                    } else if (leased == null) {
+                        continue;
+                    }
+                    assertThat(holders.incrementAndGet()).isOne();
+                    tokens.add(leased == null ? lock.token() : leased.token());
+                    turns.get(kind).incrementAndGet();
+                    holders.decrementAndGet();
+                    (leased == null ? (Runnable) lock::unlock : (Runnable) leased::end).run();
+                }
+            }));
+        }
+        for (Future<?> worker : workers) {
+            worker.get();
+        }
+        assertThat(tokens).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aPrincipalThatLosesItsRightLosesItsHold_andHearsOfItBeforeItsSuccessorStarts() throws Exception {
+        Set<String> withdrawn = ConcurrentHashMap.newKeySet();
+        String node = "127.0.0.1:" + start(NODE.withPolicy((principal, _, _) -> !withdrawn.contains(principal)));
+        RemoteLock lock = own(Leasehold.builder().nodes(node).options(TCP).principal("shop").connect()).lock("l");
+        lock.lock();
+        CompletableFuture<Void> lost = lock.whenLost();
+
+        withdrawn.add("shop");
+
+        assertThat(tokenOfOneHold(connect(node, "other").lock("l"))).isGreaterThan(lock.token());
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+        assertThat(lost).succeedsWithin(LONG);
+        assertThatThrownBy(connect(node, "shop").lock("l")::tryLock).isInstanceOf(AccessDeniedException.class);
+    }
+
+    @Test
+    void claimsCountAgainstTheQuotaOfLeases() {
+        Leasehold client = connect("127.0.0.1:" + start(NODE.withPolicy(new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return true;
+            }
+
+            @Override
+            public Quota quota(String principal) {
+                return new Quota(Long.MAX_VALUE, 10, 2);
+            }
+        })), "shop");
+        client.lock("a").lock();
+        client.lock("b").lock();
+
+        assertThatThrownBy(client.lock("c")::tryLock).isInstanceOf(CapacityException.class);
+        client.lock("a").unlock();
+        assertThat(client.lock("c").tryLock()).isTrue();
+    }
+}
