@@ -28,7 +28,7 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
         TokenFloor tokens, Executor slow) {
     private static final int NAMES_MAX = 256;
     /// A client can wait this long for a leader without timing out. During a longer grace period, the node reports the lock as taken.
-    private static final Duration UNTOLD_GRACE_MAX = Duration.ofSeconds(6);
+    static final Duration UNTOLD_GRACE_MAX = Duration.ofSeconds(6);
     /// A floor cannot be taken back, so one with a digit too many must not push the tokens beyond what a double holds.
     private static final long FLOOR_MAX = 9_000_000_000_000_000L;
 
@@ -57,9 +57,9 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
             case LockRequest.Replicate(boolean isOn) -> propose(ReservedNames.MEMBERS, new LockChange.Replicate(isOn));
             case LockRequest.Await(String name, int millis) -> {
                 guard.check(principal, target(name), false);
-                yield proposer.await(() -> table.isFree(name), Duration.ofMillis(millis))
-                        .thenApply(isFree -> new Response(0, table.answer(name, isFree || table.isFree(name))));
+                yield await(name, Duration.ofMillis(millis));
             }
+            case LockRequest.OnHolds _ -> CompletableFuture.completedFuture(Response.DECLINED);
             case LockRequest.Names(String from, int most) -> CompletableFuture.supplyAsync(() -> names(from, most), slow);
             case LockRequest.Holder(String name) -> {
                 // At a node that does not authenticate, knowing a principal is enough to act as it.
@@ -74,6 +74,16 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
         guard.check(principal, target(name), true);
         return tokens.refusal(proposer).map(CompletableFuture::completedFuture).orElseGet(() -> proposer.propose(
                 new LockChange.Grant(name, holder, principal, guard.quota(principal).leases(), proposer.timeouts().lockMillis())));
+    }
+
+    /// The waiter has no place in the line, so it reserves a turn. The wait ends when it needs another, and the client then asks again.
+    private CompletableFuture<Response> await(String name, Duration wait) {
+        LockTable table = catalogue.locks();
+        boolean wantsTurn = wait.isPositive() && table.takesClaims() && guard.may(principal, target(name), true);
+        CompletableFuture<?> reserved = wantsTurn && table.mayReserve(name) ? proposer.propose(new LockChange.Reserve(name))
+                : CompletableFuture.completedFuture(null);
+        return reserved.thenCompose(_ -> proposer.await(() -> table.isFree(name) || (wantsTurn && table.mayReserve(name)), wait))
+                .thenApply(_ -> new Response(0, table.answer(name, table.isFree(name))));
     }
 
     private CompletableFuture<Response> setFloor(long token) {

@@ -52,7 +52,7 @@ record MemberSignals(Watchdog watchdog, Footprint footprint, ReplicaReserve rese
         disk().ifPresent(all::add);
         groups.get().map(Groups::catalogue).ifPresent(catalogue -> {
             all.add(new LimitUsage(Limit.REPLICATED_NAMES, catalogue.after("").count(), CatalogueState.NAMES_MAX));
-            all.add(new LimitUsage(Limit.LOCKS, catalogue.locks().rows().count(), LockTable.HOLDS_MAX));
+            all.add(new LimitUsage(Limit.LOCKS, catalogue.locks().usage().size(), LockTable.HOLDS_MAX));
             all.addAll(quotas.limits(catalogue.locks()));
         });
         return all;

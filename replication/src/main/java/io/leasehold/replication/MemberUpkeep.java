@@ -38,8 +38,8 @@ final class MemberUpkeep {
     private volatile @Nullable Thread thread;
 
     /// What has a part in each round, besides the groups.
-    record Duties(Announcer announcer, TokenFloor tokens, Witnesses witnesses, PeerMonitor neighbours, PeerLimits limits,
-            OutgoingStreams streams) {
+    record Duties(Announcer announcer, TokenFloor tokens, HoldRevoker revoker, Witnesses witnesses, PeerMonitor neighbours,
+            PeerLimits limits, OutgoingStreams streams) {
     }
 
     /// @param stopping ends the thread when it opens
@@ -92,6 +92,7 @@ final class MemberUpkeep {
         boolean isIdle = false;
         for (long round = 0; reconciler.round(); round++) {
             duties.tokens.round(groups);
+            duties.revoker.round(groups);
             duties.announcer.announce(client.peers().layout());
             duties.witnesses.round(groups);
             if (isIdle || round % ROUNDS_PER_POLL == 0) {

@@ -4,6 +4,7 @@ import com.google.common.base.Ticker;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
+import com.google.common.collect.Multiset;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
@@ -23,7 +24,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Holds principals to their quotas of memory in replicated structures. Thread-safe.
@@ -68,7 +68,7 @@ final class ReplicaQuotas {
                 all.add(new LimitUsage(Limit.QUOTA_REPLICA_MEMORY, principal, count(principal), limit));
             }
         }
-        locks.rows().collect(Collectors.groupingBy(LockTable.Row::principal, Collectors.counting())).forEach((principal, holds) -> {
+        locks.usage().forEachEntry((principal, holds) -> {
             int limit = quotaOf(principal).leases();
             if (limit != Quota.UNLIMITED.leases()) {
                 all.add(new LimitUsage(Limit.QUOTA_LOCKS, principal, holds, limit));
@@ -116,9 +116,9 @@ final class ReplicaQuotas {
 
     /// Names the one of the two limits on held locks to which the principal is nearer.
     String shortageOfLocks(String principal, LockTable locks) {
-        long own = locks.rows().filter(row -> row.principal().equals(principal)).count();
+        Multiset<String> usage = locks.usage();
         int limit = quotaOf(principal).leases();
-        return limit - own <= LockTable.HOLDS_MAX - locks.rows().count()
+        return limit - usage.count(principal) <= LockTable.HOLDS_MAX - usage.size()
                 ? "'" + principal + "' holds as many locks as its quota of " + limit + " leases allows; release some"
                 : "the cluster has its limit of " + LockTable.HOLDS_MAX + " held locks; release some";
     }

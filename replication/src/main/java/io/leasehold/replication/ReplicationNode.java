@@ -62,6 +62,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -100,8 +101,9 @@ public final class ReplicationNode implements DurableNode {
     private final Activity activity;
     private final RandomGenerator random;
     private final WallClocks clocks;
-    /// When the node may grant locks.
-    private final long graceEndNanos;
+    /// When the node has started, if clients may still hold locks of its last run.
+    private volatile OptionalLong restartNanos;
+    private final HoldRevoker revoker;
     private final DataDirectory data;
     private final TokenFloor tokens;
     private final Provenance provenance;
@@ -220,8 +222,24 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
-        public Duration lockGrace() {
-            return Duration.ofNanos(graceEndNanos - options.clock().getAsLong());
+        public Duration lockGrace(int termMillis) {
+            OptionalLong since = restartNanos;
+            Duration left = since.isEmpty() ? Duration.ZERO
+                    : timeouts.lockGrace(termMillis).minusNanos(options.clock().getAsLong() - since.getAsLong());
+            if (since.isPresent() && !left.isPositive()) {
+                restartNanos = OptionalLong.empty();
+            }
+            return left;
+        }
+
+        @Override
+        public Duration maxTerm() {
+            return options.maxTerm();
+        }
+
+        @Override
+        public HoldRevoker revoker() {
+            return revoker;
         }
     }
 
@@ -245,11 +263,12 @@ public final class ReplicationNode implements DurableNode {
         clocks = new WallClocks(options.node(), wallClock, options.clock());
         // An embedded node listens where no client of its last run can have found it.
         boolean isEmbedded = options.device().port() == 0 && options.device().host().equals("127.0.0.1");
-        graceEndNanos = options.clock().getAsLong() + (data.identity().hasJoined() && !isEmbedded ? timeouts.lockGrace().toNanos() : 0);
+        restartNanos = data.identity().hasJoined() && !isEmbedded ? OptionalLong.of(options.clock().getAsLong()) : OptionalLong.empty();
         this.random = random;
         objects = ObjectHost.load(options.clock());
         guard = new ReplicaAccessPolicy(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
                 tls.authenticates());
+        revoker = new HoldRevoker(guard);
         quotas = new ReplicaQuotas(guard, () -> groups, options.clock());
         rooms = new PeerRooms(() -> footprint.limitBytes() - storedBytes(), reserve::roomBytes, Budget.OF_PROCESS::storedRoom,
                 this::unreplicatedHeapBytes, options.clock());
@@ -344,8 +363,8 @@ public final class ReplicationNode implements DurableNode {
         }
         MemberUpkeep keeper = new MemberUpkeep(data, admission, client, health, activity, stopping);
         keeper.start(admit, () -> Objects.requireNonNullElseGet(groups, () -> startGroups(others, surroundings)),
-                new MemberUpkeep.Duties(new Announcer(node), tokens, witnesses, neighbours, limits, streams), this::closeInBackground,
-                this::fail);
+                new MemberUpkeep.Duties(new Announcer(node), tokens, revoker, witnesses, neighbours, limits, streams),
+                this::closeInBackground, this::fail);
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {
             // A group has failed while others were loading, so closing has missed the groups.

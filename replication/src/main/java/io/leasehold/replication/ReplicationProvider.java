@@ -5,6 +5,7 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.call.Call;
 import io.leasehold.lease.call.CallProvider;
+import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.ledger.Budget;
 import io.leasehold.lease.internal.ledger.ReplicaReserve;
 import io.leasehold.lease.internal.names.DurableIdentity;
@@ -16,6 +17,7 @@ import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.CatalogueState;
+import io.leasehold.replication.state.LockTable;
 import io.leasehold.replication.state.ObjectReplicaState;
 import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
@@ -69,7 +71,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     ///
     /// @param bytes its length
     /// @param mayBlock whether its thread serves nothing else
-    private record Origin(String principal, int bytes, boolean mayBlock) {
+    /// @param session `null` for a member's stream
+    private record Origin(String principal, int bytes, boolean mayBlock, @Nullable Delegation session) {
     }
 
     /// The node that it serves for.
@@ -90,8 +93,15 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         /// See [ClusterBootstrap#takesMessageOf].
         boolean takesMessageOf(long cluster);
 
-        /// See [LockService].
-        Duration lockGrace();
+        /// See [LockService]. Once it is over, it stays so.
+        ///
+        /// @param termMillis the longest term that clients are known to have had
+        Duration lockGrace(int termMillis);
+
+        /// See `NodeOptions.maxTerm`.
+        Duration maxTerm();
+
+        HoldRevoker revoker();
 
         TokenFloor tokens();
 
@@ -136,7 +146,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
 
     @Override
     public CompletableFuture<byte[]> serve(Call call) {
-        return serve(call.principal(), call.request(), false);
+        return serve(call.principal(), call.request(), false, call.delegation());
     }
 
     @Override
@@ -151,7 +161,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
 
     @Override
     public CompletableFuture<byte[]> serveMember(byte[] request) {
-        return serve(AccessPolicy.NODE_PRINCIPAL, request, true);
+        return serve(AccessPolicy.NODE_PRINCIPAL, request, true, null);
     }
 
     @Override
@@ -162,14 +172,14 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         }
     }
 
-    private CompletableFuture<byte[]> serve(String principal, byte[] bytes, boolean mayBlock) {
+    private CompletableFuture<byte[]> serve(String principal, byte[] bytes, boolean mayBlock, @Nullable Delegation session) {
         Request request;
         try {
             request = Request.decode(bytes);
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Invalid(String.valueOf(e.getMessage()))).encode());
         }
-        CompletableFuture<Response> response = serve(new Origin(principal, bytes.length, mayBlock), request);
+        CompletableFuture<Response> response = serve(new Origin(principal, bytes.length, mayBlock, session), request);
         boolean tellsPosition = request.hasPremise();
         int group = request.group();
         CompletableFuture<byte[]> encoded = response.thenApply(one -> (tellsPosition ? one.at(positionIn(group)) : one).encode());
@@ -289,7 +299,15 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     raftThreads);
         }
         if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
-            return new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(), host.tokens(), raftThreads).serve(asked);
+            if (proposer.logMicros().isEmpty()) {
+                // The table may be behind, and know too little of claims and their terms.
+                return CompletableFuture.completedFuture(proposer.redirect());
+            }
+            LockTable locks = catalogue.locks();
+            return asked instanceof LockRequest.OnHolds(byte[] bytes) && call.session() != null
+                    ? new HoldService(call.session(), guard, proposer, locks, host, raftThreads).serve(bytes)
+                    : new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(locks.longestTermMillis()),
+                            host.tokens(), raftThreads).serve(asked);
         }
         if (request.body() instanceof Request.Names(String after)) {
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.

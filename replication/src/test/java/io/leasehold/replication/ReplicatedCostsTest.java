@@ -185,6 +185,18 @@ final class ReplicatedCostsTest {
     }
 
     @Test
+    void aTakenLockIsRefusedInOne() throws Exception {
+        RemoteLock lock = near.lock("taken");
+        lock.lock();
+        try {
+            RemoteLock rival = far.lock("taken");
+            assertTakesOne("tryLock", () -> { }, () -> assertThat(rival.tryLock()).isFalse());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Test
     void busyLookupsAddFewEntriesToTheLog() {
         Await.until(LONG, "200 lookups add fewer than 50 entries", () -> {
             long before = Replicas.applied(near, 0).get(0);

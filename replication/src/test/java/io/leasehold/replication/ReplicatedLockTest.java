@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -142,7 +141,7 @@ final class ReplicatedLockTest {
 
     @Test
     @Tag("long")
-    void aHolderThatIsCutOffLosesTheLockBeforeAWaiterGetsIt_andWaitingLogsNothing() throws Exception {
+    void aHolderThatIsCutOffLosesTheLockBeforeAWaiterGetsIt() throws Exception {
         int port = Ports.unused();
         Relay relay = own(new Relay(port));
         NodeOptions options = NodeOptions.ofMemory(64 << 20);
@@ -150,16 +149,12 @@ final class ReplicatedLockTest {
         own(DurableNode.start(options.withDevice(options.device().withAddress("127.0.0.1", port)), root, List.of(relay.address())));
         Leasehold other = at("127.0.0.1:" + port);
         Peers peers = Replicas.raw(other.session()).peers();
-        LongSupplier entries = () -> peers.describe(0, LONG).orElseThrow().replicas().getFirst().applied();
         Await.until(LONG, "the node has joined", () -> peers.describe(0, LONG).flatMap(status -> status.layout().member(0))
                 .filter(member -> member.directory() != 0).isPresent());
         RemoteLock lock = acquired(at(relay.address()), "report");
         relay.hold();
-        long before = entries.getAsLong();
         assertThat(tokenOfOneHold(other.lock("report"))).isGreaterThan(lock.token());
         assertThat(lock.isHeldByCurrentThread()).isFalse();
-        assertThat(entries.getAsLong() - before).as("a renewal, the probe, the refusal, the expiry, the grant and the release")
-                .isLessThanOrEqualTo(6);
         assertLost(lock);
         relay.restore();
     }

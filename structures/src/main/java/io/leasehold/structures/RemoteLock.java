@@ -229,7 +229,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
         private Optional<? extends Hold> attempt() {
             if (durable == null) {
                 cluster = ClusterLocks.of(opener);
-                durable = cluster.map(locks -> new LockAcquisition(locks, name, outageLimit, opener.pacing(),
+                durable = cluster.map(locks -> new LockAcquisition(locks, name, outageLimit, opener,
                         left -> unreplicated.attemptByLeases(left, Stake::isLeft))).orElse(null);
             }
             LockAcquisition replicated = durable;

@@ -18,6 +18,9 @@ public interface Delegation {
     /// Completes on the node's control thread when the caller's session ends. What depends on it must not block.
     CompletableFuture<Void> whenEnded();
 
+    /// Whether the node no longer accepts the token or the authority that has admitted the session, even if that has ended.
+    boolean isWithdrawn();
+
     /// The node's device.
     RdmaDevice device();
 

@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import com.google.common.collect.Lists;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
 import java.util.ArrayList;
@@ -13,25 +14,30 @@ import java.util.function.LongSupplier;
 /// `MemberUpkeep` uses it.
 final class LockExpiry {
     private final LongSupplier clock;
-    private Map<LockTable.Row, Long> seenNanos = Map.of();
+    private Map<LockTable.Countdown, Long> seenNanos = Map.of();
 
     LockExpiry(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /// Returns an expiry again after each further term, in case it did not reach the log.
-    List<LockChange> due(List<LockTable.Row> rows) {
+    /// Returns an expiry again after each further term, in case it did not reach the log. Overdue clients share one, so that none of them
+    /// inherits a lock from another.
+    List<LockChange> due(List<LockTable.Countdown> countdowns) {
         long nowNanos = clock.getAsLong();
-        Map<LockTable.Row, Long> next = HashMap.newHashMap(rows.size());
+        Map<LockTable.Countdown, Long> next = HashMap.newHashMap(countdowns.size());
         List<LockChange> due = new ArrayList<>();
-        for (LockTable.Row row : rows) {
-            long sinceNanos = seenNanos.getOrDefault(row, nowNanos);
-            if (nowNanos - sinceNanos >= LeaderLease.waitNanos(row.termMillis())) {
-                due.add(new LockChange.Expire(row.name(), row.index()));
+        List<LockChange.Overdue> clients = new ArrayList<>();
+        for (LockTable.Countdown countdown : countdowns) {
+            long sinceNanos = seenNanos.getOrDefault(countdown, nowNanos);
+            if (nowNanos - sinceNanos < LeaderLease.waitNanos(countdown.millis())) {
+                next.put(countdown, sinceNanos);
+            } else if (countdown.expiry() instanceof LockChange.ExpireClients(List<LockChange.Overdue> some)) {
+                clients.addAll(some);
             } else {
-                next.put(row, sinceNanos);
+                due.add(countdown.expiry());
             }
         }
+        due.addAll(0, Lists.partition(clients, LockChange.ENDS_MAX).stream().map(LockChange.ExpireClients::new).toList());
         seenNanos = next;
         return due;
     }

@@ -164,7 +164,8 @@ public final class Proposer {
 
     /// Logs and applies a change of the catalogue's locks.
     public CompletableFuture<Response> propose(LockChange change) {
-        return enqueue(0, null, new Entry.OnLocks(change), 0, false);
+        // Only a command can go in pieces, and the longest change fits what Ratis takes.
+        return enqueue(0, null, new Entry.OnLocks(change), Math.min(change.listedBytes(), RatisSettings.ENTRY_BYTES - ITEM_BYTES), false);
     }
 
     /// Makes all later tokens of the catalogue's locks greater than `floor`.
@@ -197,7 +198,7 @@ public final class Proposer {
     /// Ends the holds that nobody renews.
     void expireLocks() {
         if (replica.contents() instanceof CatalogueState catalogue) {
-            for (LockChange expiry : lockExpiry.due(catalogue.locks().rows().toList())) {
+            for (LockChange expiry : lockExpiry.due(catalogue.locks().countdowns())) {
                 CompletableFuture<Response> _ = propose(expiry);
             }
         }

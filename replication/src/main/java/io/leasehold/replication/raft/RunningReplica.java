@@ -93,7 +93,7 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
         return !division.getInfo().isAlive() || division.getInfo().getLeaderId() == null
                 || division.getInfo().getLastAppliedIndex() < nextIndex() - 1
                 || proposer.isDueWithin(soonMicros)
-                || (replica().contents() instanceof CatalogueState catalogue && catalogue.locks().rows().findAny().isPresent());
+                || (replica().contents() instanceof CatalogueState catalogue && !catalogue.locks().isEmpty());
     }
 
     /// Lets time pass if this node leads, and takes a snapshot if one is due.

@@ -30,8 +30,10 @@ public record Timeouts(Duration election, Duration lockTerm, Duration exportPaus
     }
 
     /// How long a node must wait to outlast a hold, whatever the clocks do.
-    public Duration lockGrace() {
-        return Duration.ofNanos(LeaderLease.waitNanos(lockMillis()));
+    ///
+    /// @param termMillis the longest term that clients are known to have had
+    public Duration lockGrace(int termMillis) {
+        return Duration.ofNanos(LeaderLease.waitNanos(Math.max(lockMillis(), termMillis)));
     }
 
     /// A sync, an entry or a request to the control thread that takes longer is taken to hang.

@@ -95,6 +95,7 @@ public final class CatalogueState extends GroupContents {
     @Override
     void beginTerm(long id) {
         slots.beginTerm(id);
+        locks.closeLines();
     }
 
     /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.
@@ -234,7 +235,8 @@ public final class CatalogueState extends GroupContents {
         out.list(byName.values(), (each, structure) -> structure.encode(each));
         out.list(pinned, Encoder::text);
         locks.encode(out);
-        slots.encode(out);
+        slots.encode(out, locks.takesClaims());
+        locks.encodeClaims(out);
         return Image.of(List.of(out.toBytes()));
     }
 
@@ -247,6 +249,7 @@ public final class CatalogueState extends GroupContents {
                 pinned.addAll(in.list(Decoder::text));
                 locks.load(in);
                 slots.load(in);
+                locks.loadClaims(in);
             }
             return structures;
         }).forEach(this::add);

@@ -85,7 +85,7 @@ public record Entry(long term, long timeMicros, long roomBytes, List<Item> items
     /// Whether its leader has granted a lock or set a floor, and so is sure that tokens grow.
     public boolean settlesTokens() {
         for (Item item : items) {
-            if (item instanceof OnLocks(LockChange change) && (change instanceof LockChange.Grant || change.equals(LockChange.floor()))) {
+            if (item instanceof OnLocks(LockChange change) && change.settlesTokens()) {
                 return true;
             }
         }

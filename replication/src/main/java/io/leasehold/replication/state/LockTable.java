@@ -2,40 +2,103 @@ package io.leasehold.replication.state;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
+import com.google.common.collect.Streams;
+import io.leasehold.structures.internal.node.holds.Holds;
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
-import java.util.NavigableMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The replicated locks that are held. No hold ends by the time of the log, which follows wall clocks; the leader logs each expiry. Only
-/// the applier changes the table, and other threads may use the public methods.
+/// The replicated locks. It drives [Holds] by the log, beside the *single* holds of the requests of 0.5.0, and each kind bars the other
+/// from a name. No hold ends by the time of the log, which follows wall clocks; the leader logs each expiry. Only the applier changes the
+/// table, and other threads may use the public methods.
 public final class LockTable {
-    public static final int HOLDS_MAX = 1 << 16;
+    public static final int HOLDS_MAX = HoldRequest.CLAIMS_MAX;
     private static final long HOLD_HEAP_BYTES = 384;
     /// The name of a hold that stands for all unreplicated ones when replication begins, and keeps each lock taken until they are over.
     private static final String UNREPLICATED = "";
+    /// How long a line stands still for a waiter that has no place in it.
+    private static final int TURN_MILLIS = 250;
+    /// A waiter that is still there reserves its turn again.
+    private static final int RESERVATION_MILLIS = 1000;
+    private static final long LONGEST_TERM_KEPT_MICROS = TimeUnit.DAYS.toMicros(1);
 
-    private final NavigableMap<String, Row> byName = new ConcurrentSkipListMap<>();
+    private final Map<String, Row> singles = new TreeMap<>();
+    /// Of the single holds.
     private final Multiset<String> principals = HashMultiset.create();
+    /// The entry that has reserved the next turn at a name for a single hold.
+    private final Map<String, Long> turns = new TreeMap<>();
     private final Supplier<Layout> layout;
+    private Holds holds = new Holds();
     private volatile boolean isReplicated;
+    private volatile boolean takesClaims;
+    /// Any release or expiry may admit a waiter, so the lines stand still until the present leader has said that it may grant locks.
+    private volatile boolean areLinesOpen;
+    private volatile int longestTermMillis;
+    private long longestTermMicros;
     private long lastToken;
 
-    /// A hold.
+    /// A single hold.
     ///
     /// @param index of the entry that has granted or last renewed it
-    public record Row(String name, UUID holder, String principal, long token, int termMillis, long index) {
+    private record Row(String name, UUID holder, String principal, long token, int termMillis, long index) {
         boolean isOf(UUID claimant, long claimed) {
             return holder.equals(claimant) && token == claimed;
+        }
+    }
+
+    /// Who holds a lock.
+    public record Holder(String principal, long token) {
+    }
+
+    /// What the leader logs once it has seen an equal countdown for `millis`.
+    public record Countdown(int millis, LockChange expiry) {
+    }
+
+    private final class Step implements Holds.Context {
+        private final ApplyContext now;
+        private final boolean heedsTurns;
+
+        /// @param heedsTurns false for a request that does not wait, which a waiter that has left must not make fail
+        Step(ApplyContext now, boolean heedsTurns) {
+            this.now = now;
+            this.heedsTurns = heedsTurns;
+        }
+
+        @Override
+        public long stamp() {
+            return now.index;
+        }
+
+        @Override
+        public long nextToken(String name) {
+            return LockTable.this.nextToken(now);
+        }
+
+        @Override
+        public boolean isBarred(String name) {
+            return !isReplicated || !areLinesOpen || hasSingle(name) || (heedsTurns && turns.containsKey(name));
+        }
+
+        @Override
+        public void noteGrant(UUID client) {
+            // The replica checks its watches after each entry.
         }
     }
 
@@ -47,47 +110,194 @@ public final class LockTable {
         return isReplicated;
     }
 
-    public boolean isFree(String name) {
-        return !byName.containsKey(name) && !byName.containsKey(UNREPLICATED);
+    /// Whether the log has a change that a member of 0.5.0 cannot apply.
+    public boolean takesClaims() {
+        return takesClaims;
     }
 
-    public Stream<Row> rows() {
-        return byName.values().stream();
+    public boolean areLinesOpen() {
+        return areLinesOpen;
     }
 
-    public Optional<Row> find(String name) {
-        return Optional.ofNullable(byName.get(name));
+    /// The longest term of a claim, which the table remembers for at least a day.
+    public int longestTermMillis() {
+        return longestTermMillis;
+    }
+
+    private boolean hasSingle(String name) {
+        return singles.containsKey(name) || singles.containsKey(UNREPLICATED);
+    }
+
+    private Optional<Holds.Row> claimedHold(String name) {
+        return holds.rowsOf(name).findFirst().filter(row -> row.token() != 0);
+    }
+
+    /// Whether a single hold could begin.
+    public synchronized boolean isFree(String name) {
+        return !hasSingle(name) && holds.rowsOf(name).findFirst().map(first -> first.token() == 0 && turns.containsKey(name)).orElse(true);
+    }
+
+    /// Whether a [LockChange.Reserve] would take effect. None does during a single hold, so the two kinds take turns.
+    public synchronized boolean mayReserve(String name) {
+        return !turns.containsKey(name) && claimedHold(name).isPresent();
+    }
+
+    public synchronized Optional<Holder> find(String name) {
+        return Optional.ofNullable(singles.get(name)).map(row -> new Holder(row.principal, row.token))
+                .or(() -> claimedHold(name).map(row -> new Holder(row.principal(), row.token())));
+    }
+
+    public synchronized boolean hasClaims(UUID client) {
+        return holds.claimsOf(client).findAny().isPresent();
+    }
+
+    public synchronized List<Holds.Row> claimsOf(UUID client, String principal) {
+        return holds.claimsOf(client).filter(row -> row.principal().equals(principal)).toList();
+    }
+
+    public synchronized HoldResponse.Grants grantsOf(HoldRequest.Watch watch, String principal) {
+        return holds.grantsOf(watch.client(), principal, watch.after());
+    }
+
+    /// A principal for each hold and each place in line.
+    public synchronized Multiset<String> usage() {
+        return HashMultiset.create(Multisets.sum(principals, holds.principals()));
+    }
+
+    /// Whether nothing can expire.
+    public synchronized boolean isEmpty() {
+        return singles.isEmpty() && turns.isEmpty() && holds.principals().isEmpty();
+    }
+
+    public synchronized List<Countdown> countdowns() {
+        return Streams.concat(
+                singles.values().stream().map(row -> new Countdown(row.termMillis, new LockChange.Expire(row.name, row.index))),
+                holds.terms().stream().map(term -> new Countdown(term.millis(),
+                        new LockChange.ExpireClients(List.of(new LockChange.Overdue(term.client(), term.stamp()))))),
+                turns.entrySet().stream().map(turn -> new Countdown(claimedHold(turn.getKey()).isEmpty() ? TURN_MILLIS : RESERVATION_MILLIS,
+                        new LockChange.EndTurn(turn.getKey(), turn.getValue())))).toList();
     }
 
     /// The names of the held locks in order, beginning with `from`.
     public Stream<String> names(String from) {
-        return byName.tailMap(from).keySet().stream().filter(name -> !name.equals(UNREPLICATED));
+        return heldNames().stream().filter(name -> name.compareTo(from) >= 0 && !name.equals(UNREPLICATED)).sorted();
+    }
+
+    private synchronized List<String> heldNames() {
+        return Stream.concat(singles.keySet().stream(), holds.rows().filter(row -> row.token() != 0).map(Holds.Row::name)).toList();
     }
 
     /// An answer with the present hold of a lock.
-    public NodeAnswer answer(String name, boolean isMet) {
-        Row row = byName.get(name);
-        return new NodeAnswer.Lock(isMet, row == null ? 0 : row.token, row == null ? 0 : row.termMillis, layout.get().version());
+    public synchronized NodeAnswer answer(String name, boolean isMet) {
+        Row row = singles.get(name);
+        return new NodeAnswer.Lock(isMet, find(name).map(Holder::token).orElse(0L), row == null ? 0 : row.termMillis,
+                layout.get().version());
     }
 
-    NodeAnswer apply(LockChange change, ApplyContext now) {
+    /// The answer to a [LockRequest.OnHolds].
+    public NodeAnswer answer(HoldResponse response) {
+        return response instanceof HoldResponse.Full ? new NodeAnswer.Full()
+                : new NodeAnswer.Data(response.encode(new Encoder().i64(layout.get().version())).toBytes());
+    }
+
+    synchronized NodeAnswer apply(LockChange change, ApplyContext now) {
         return switch (change) {
             case LockChange.Grant grant -> grant(grant, now);
             case LockChange.Renew(String name, UUID holder, long token) -> renew(name, row -> row.isOf(holder, token), now);
-            case LockChange.Release(String name, UUID holder, long token) -> end(name, row -> row.isOf(holder, token));
-            case LockChange.Destroy(String name, long token) -> end(name, row -> row.token == token);
-            case LockChange.Expire(String name, long index) -> end(name, row -> row.index == index);
+            case LockChange.Release(String name, UUID holder, long token) -> end(name, row -> row.isOf(holder, token), now);
+            case LockChange.Destroy(String name, long token) -> destroy(name, token, now);
+            case LockChange.Expire(String name, long index) -> end(name, row -> row.index == index, now);
             case LockChange.Replicate(boolean isOn) -> replicate(isOn, now);
+            case LockChange.OfClaims ofClaims -> changeClaims(ofClaims, now);
         };
+    }
+
+    private NodeAnswer changeClaims(LockChange.OfClaims change, ApplyContext now) {
+        takesClaims = true;
+        Step step = new Step(now, true);
+        switch (change) {
+            case LockChange.OnHolds asked -> {
+                return answer(switch (asked.request()) {
+                    case HoldRequest.Acquire acquire -> acquire(acquire, asked, now);
+                    case HoldRequest.Release release -> holds.release(release, asked.principal(), step);
+                    case HoldRequest.Renew renew -> holds.renew(renew, asked.principal(), step);
+                    case HoldRequest.Watch watch -> grantsOf(watch, asked.principal());
+                });
+            }
+            case LockChange.ExpireClients(List<LockChange.Overdue> clients) ->
+                holds.expire(clients.stream().map(one -> new Holds.Term(one.client(), "", 0, one.index())).toList(), step);
+            case LockChange.Revoke(List<LockChange.Revoked> claims) -> revoke(claims, step);
+            case LockChange.Open _ -> openLines(now);
+            case LockChange.Reserve(String name) -> {
+                if (mayReserve(name)) {
+                    turns.put(name, now.index);
+                }
+            }
+            case LockChange.EndTurn(String name, long index) -> {
+                turns.remove(name, index);
+                holds.admit(name, step);
+            }
+        }
+        return new NodeAnswer.Value(0);
+    }
+
+    private HoldResponse acquire(HoldRequest.Acquire request, LockChange.OnHolds asked, ApplyContext now) {
+        if (asked.opens()) {
+            openLines(now);
+        }
+        noteTerm(request.termMillis(), now);
+        long claimsMax = holds.principals().count(asked.principal()) + room(asked.principal(), asked.claimsMax());
+        return holds.acquire(request, asked.principal(), claimsMax, new Step(now, request.waits()));
+    }
+
+    /// How many more holds or places the principal may have.
+    private long room(String principal, long quota) {
+        return Math.min(quota - principals.count(principal) - holds.principals().count(principal),
+                HOLDS_MAX - principals.size() - holds.principals().size());
+    }
+
+    private void noteTerm(int millis, ApplyContext now) {
+        if (now.timeMicros - longestTermMicros > LONGEST_TERM_KEPT_MICROS) {
+            longestTermMillis = holds.terms().stream().mapToInt(Holds.Term::millis).reduce(millis, Math::max);
+            longestTermMicros = now.timeMicros;
+        } else if (millis >= longestTermMillis) {
+            longestTermMillis = millis;
+            longestTermMicros = now.timeMicros;
+        }
+    }
+
+    /// A place that has become a hold since the leader looked ends too.
+    private void revoke(List<LockChange.Revoked> claims, Step step) {
+        Set<LockChange.Revoked> meant = claims.stream().collect(Collectors.toSet());
+        holds.revoke(claims.stream().map(LockChange.Revoked::client).distinct().flatMap(holds::claimsOf)
+                .filter(row -> meant.contains(new LockChange.Revoked(row.client(), row.ticket()))).toList(), step);
+    }
+
+    void closeLines() {
+        areLinesOpen = false;
+    }
+
+    private void openLines(ApplyContext now) {
+        if (!areLinesOpen) {
+            areLinesOpen = true;
+            admitAll(now);
+        }
+    }
+
+    private void admitAll(ApplyContext now) {
+        Step step = new Step(now, true);
+        holds.rows().filter(row -> row.token() == 0).map(Holds.Row::name).distinct().sorted().toList()
+                .forEach(name -> holds.admit(name, step));
     }
 
     private NodeAnswer grant(LockChange.Grant grant, ApplyContext now) {
         if (!isReplicated || !isFree(grant.name())) {
             return renew(grant.name(), row -> row.holder.equals(grant.holder()), now);
         }
-        if (principals.size() >= HOLDS_MAX || principals.count(grant.principal()) >= grant.holdsMax()) {
+        if (room(grant.principal(), grant.holdsMax()) <= 0) {
             return new NodeAnswer.Full();
         }
+        turns.remove(grant.name());
         add(new Row(grant.name(), grant.holder(), grant.principal(), nextToken(now), grant.termMillis(), now.index));
         return answer(grant.name(), true);
     }
@@ -99,21 +309,32 @@ public final class LockTable {
     }
 
     private void add(Row row) {
-        byName.put(row.name, row);
+        singles.put(row.name, row);
         principals.add(row.principal);
     }
 
     private NodeAnswer renew(String name, Predicate<Row> isMeant, ApplyContext now) {
-        Optional<Row> meant = Optional.ofNullable(byName.get(name)).filter(isMeant);
-        meant.ifPresent(row -> byName.put(name, new Row(name, row.holder, row.principal, row.token, row.termMillis, now.index)));
+        Optional<Row> meant = Optional.ofNullable(singles.get(name)).filter(isMeant);
+        meant.ifPresent(row -> singles.put(name, new Row(name, row.holder, row.principal, row.token, row.termMillis, now.index)));
         return answer(name, meant.isPresent());
     }
 
-    private NodeAnswer end(String name, Predicate<Row> isMeant) {
-        Optional<Row> meant = Optional.ofNullable(byName.get(name)).filter(isMeant);
+    private NodeAnswer destroy(String name, long token, ApplyContext now) {
+        Optional<Holds.Row> meant = claimedHold(name).filter(row -> row.token() == token);
+        meant.ifPresent(row -> holds.revoke(List.of(row), new Step(now, true)));
+        return meant.isPresent() ? answer(name, true) : end(name, row -> row.token == token, now);
+    }
+
+    private NodeAnswer end(String name, Predicate<Row> isMeant, ApplyContext now) {
+        Optional<Row> meant = Optional.ofNullable(singles.get(name)).filter(isMeant);
         meant.ifPresent(row -> {
-            byName.remove(name);
+            singles.remove(name);
             principals.remove(row.principal);
+            if (name.equals(UNREPLICATED)) {
+                admitAll(now);
+            } else {
+                holds.admit(name, new Step(now, true));
+            }
         });
         return answer(name, meant.isPresent());
     }
@@ -122,28 +343,49 @@ public final class LockTable {
         if (!isOn && lastToken != 0) {
             return new NodeAnswer.Invalid("locks stay replicated: the cluster has granted one, and unreplicated ones have lower tokens");
         }
+        boolean begins = isOn && !isReplicated;
+        isReplicated = isOn;
         if (!isOn) {
-            end(UNREPLICATED, _ -> true);
-        } else if (!isReplicated && layout.get().cluster() != 0) {
+            end(UNREPLICATED, _ -> true, now);
+        } else if (begins && layout.get().cluster() != 0) {
             add(new Row(UNREPLICATED, new UUID(0, 0), "", 0, LockRequest.TERM_MILLIS, now.index));
         }
-        isReplicated = isOn;
         return answer(UNREPLICATED, true);
     }
 
-    /// Adds the table to the catalogue's snapshot.
-    void encode(Encoder out) {
-        out.bool(isReplicated).i64(lastToken).list(byName.values(), (each, row) -> each.text(row.name).uuid(row.holder).text(row.principal)
+    /// Adds what a member of 0.5.0 knows of the table to the catalogue's snapshot.
+    synchronized void encode(Encoder out) {
+        out.bool(isReplicated).i64(lastToken).list(singles.values(), (each, row) -> each.text(row.name).uuid(row.holder).text(row.principal)
                 .i64(row.token).i32(row.termMillis).i64(row.index));
     }
 
-    void load(Decoder in) {
+    synchronized void load(Decoder in) {
         isReplicated = in.bool();
         lastToken = in.i64();
         in.list(each -> new Row(each.text(), each.uuid(), each.text(), each.i64(), each.i32(), each.i64())).forEach(this::add);
     }
 
-    long heapBytes() {
-        return HOLD_HEAP_BYTES * principals.size();
+    /// Adds the rest to the end of the snapshot, unless a member of 0.5.0 may have to load that.
+    synchronized void encodeClaims(Encoder out) {
+        if (takesClaims) {
+            out.bool(areLinesOpen).i32(longestTermMillis).i64(longestTermMicros)
+                    .list(turns.entrySet(), (each, turn) -> each.text(turn.getKey()).i64(turn.getValue()));
+            holds.encode(out);
+        }
+    }
+
+    synchronized void loadClaims(Decoder in) {
+        if (in.hasMore()) {
+            takesClaims = true;
+            areLinesOpen = in.bool();
+            longestTermMillis = in.i32();
+            longestTermMicros = in.i64();
+            in.list(each -> Map.entry(each.text(), each.i64())).forEach(turn -> turns.put(turn.getKey(), turn.getValue()));
+            holds = Holds.decode(in);
+        }
+    }
+
+    synchronized long heapBytes() {
+        return HOLD_HEAP_BYTES * (principals.size() + turns.size()) + holds.heapBytes();
     }
 }

@@ -33,8 +33,10 @@ final class SlotChooser {
     }
 
     /// Adds nothing to a snapshot that a member of 0.3.0 may load.
-    void encode(Encoder out) {
-        if (termId != 0) {
+    ///
+    /// @param isFollowed whether the snapshot goes on after this part
+    void encode(Encoder out, boolean isFollowed) {
+        if (termId != 0 || isFollowed) {
             out.i64(termId).list(skipped, Encoder::i32);
         }
     }

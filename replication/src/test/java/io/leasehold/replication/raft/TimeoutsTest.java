@@ -13,7 +13,7 @@ final class TimeoutsTest {
     void aLockOutlastsSeveralElections_andAnExportPausesForTenSeconds(int electionMillis, int lockMillis) {
         Timeouts timeouts = new Timeouts(Duration.ofMillis(electionMillis));
         assertThat(timeouts.lockMillis()).isEqualTo(lockMillis);
-        assertThat(timeouts.lockGrace()).isGreaterThan(timeouts.lockTerm());
+        assertThat(timeouts.lockGrace(0)).isGreaterThan(timeouts.lockTerm());
         assertThat(timeouts.exportPause()).hasSeconds(10);
     }
 }

@@ -2,8 +2,12 @@ package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.FencingTokens;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -13,6 +17,7 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -77,6 +82,145 @@ final class LockTableTest {
         change(new LockChange.Expire("", begun));
         change(new LockChange.Replicate(true));
         assertThat(grant(FIRST).isMet()).isTrue();
+    }
+
+    private LockTable table() {
+        return ((CatalogueState) machine.contents()).locks();
+    }
+
+    private HoldResponse serve(HoldRequest request, boolean opens) {
+        NodeAnswer answer = apply(new Entry.OnLocks(new LockChange.OnHolds(request, "p", 3, opens)));
+        return answer instanceof NodeAnswer.Data(byte[] bytes)
+                ? Decoder.read(Arrays.copyOfRange(bytes, Long.BYTES, bytes.length), HoldResponse::decode) : new HoldResponse.Full();
+    }
+
+    private HoldResponse claim(int client) {
+        return serve(new HoldRequest.Acquire(new UUID(0, client), 1, "a", 1, 5, true), true);
+    }
+
+    private void release(int client) {
+        assertThat(serve(new HoldRequest.Release(new UUID(0, client), 1), false)).isEqualTo(new HoldResponse.Missing(List.of()));
+    }
+
+    /// 0 while it is in line.
+    private long tokenOf(int client) {
+        return table().claimsOf(new UUID(0, client), "p").getFirst().token();
+    }
+
+    private void expire(Class<? extends LockChange> kind) {
+        table().countdowns().stream().map(LockTable.Countdown::expiry).filter(kind::isInstance)
+                .forEach(expiry -> apply(new Entry.OnLocks(expiry)));
+    }
+
+    @Test
+    void singleHoldsAndClaimsExcludeEachOther_andTakeTurnsWithGrowingTokens() {
+        change(new LockChange.Replicate(true));
+        long first = grant(FIRST).token();
+        assertThat(List.of(claim(1), claim(2))).hasOnlyElementsOfType(HoldResponse.Queued.class);
+        assertThat(claim(3)).as("the quota counts both kinds").isEqualTo(new HoldResponse.Full());
+        apply(new Entry.OnLocks(new LockChange.Reserve("a")));
+        change(new LockChange.Release("a", FIRST, first));
+        long second = tokenOf(1);
+        assertThat(second).isGreaterThan(first);
+        assertThat(grant(FIRST)).returns(false, NodeAnswer.Lock::isMet).returns(second, NodeAnswer.Lock::token);
+
+        apply(new Entry.OnLocks(new LockChange.Reserve("a")));
+        release(1);
+        assertThat(tokenOf(2)).isZero();
+        long third = change(new LockChange.Grant("a", FIRST, "q", 1, 5)).token();
+        assertThat(third).isGreaterThan(second);
+        expire(LockChange.Expire.class);
+        assertThat(tokenOf(2)).isGreaterThan(third);
+    }
+
+    @Test
+    void aTurnThatNobodyTakesEnds() {
+        change(new LockChange.Replicate(true));
+        claim(1);
+        claim(2);
+        apply(new Entry.OnLocks(new LockChange.Reserve("a")));
+        release(1);
+        assertThat(tokenOf(2)).isZero();
+        expire(LockChange.EndTurn.class);
+        assertThat(tokenOf(2)).isPositive();
+        release(2);
+        assertThat(table().isEmpty()).isTrue();
+    }
+
+    @Test
+    void deadWaitersExpireWithTheHolder_andNoneOfThemGetsAToken() {
+        change(new LockChange.Replicate(true));
+        claim(1);
+        List<LockChange.Overdue> dead = new ArrayList<>(List.of(new LockChange.Overdue(new UUID(0, 1), index)));
+        claim(2);
+        dead.add(new LockChange.Overdue(new UUID(0, 2), index));
+        claim(3);
+        dead.add(new LockChange.Overdue(new UUID(0, 3), index));
+        serve(new HoldRequest.Renew(new UUID(0, 3), 1, List.of(new HoldRequest.Kept(1, 0))), false);
+        apply(new Entry.OnLocks(new LockChange.ExpireClients(dead)));
+        assertThat(tokenOf(3)).isEqualTo(FencingTokens.at(machine.timeMicros()));
+        assertThat(table().usage()).hasSize(1);
+    }
+
+    @Test
+    void underANewLeaderNoLineMovesUntilThatMayGrantLocks() {
+        change(new LockChange.Replicate(true));
+        claim(1);
+        claim(2);
+        apply(new Entry.Term(7));
+        release(1);
+        assertThat(serve(new HoldRequest.Acquire(FIRST, 1, "b", 1, 60_000, false), false)).isEqualTo(new HoldResponse.Taken());
+        assertThat(tokenOf(2)).isZero();
+        apply(new Entry.OnLocks(new LockChange.Open()));
+        assertThat(tokenOf(2)).isPositive();
+
+        assertThat(table().longestTermMillis()).isEqualTo(60_000);
+        wallMicros += TimeUnit.DAYS.toMicros(2);
+        claim(2);
+        assertThat(table().longestTermMillis()).isEqualTo(5);
+    }
+
+    @Test
+    void claimsHaveTheRecordedBytes_andNoneInASnapshotBeforeTheFirst() {
+        String name = "0000000161";
+        String client = "0000000000000001" + "0000000000000002";
+        String one = "0000000000000001";
+        String three = "0000000000000003";
+        assertThat(new Request(0, 0, new Request.OnLocks(new LockRequest.OnHolds(new byte[] {'a'}))).encode()).asHexString()
+                .endsWith("120A" + name);
+        HoldRequest acquire = new HoldRequest.Acquire(FIRST, 3, "a", 1, 4, true);
+        Map.of(acquire, "01" + client + three + name + "00000001" + "00000004" + "01",
+                new HoldRequest.Release(FIRST, 3), "02" + client + three,
+                new HoldRequest.Renew(FIRST, 3, List.of(new HoldRequest.Kept(1, 3))), "03" + client + three + "00000001" + one + three,
+                new HoldRequest.Watch(FIRST, 3, 4), "04" + client + three + "00000004").forEach((request, hex) -> assertLogged(
+                        new LockChange.OnHolds(request, "a", 3, true), "07" + hex + name + "00000003" + "01"));
+        Map.of(new LockChange.ExpireClients(List.of(new LockChange.Overdue(FIRST, 3))), "08" + "00000001" + client + three,
+                new LockChange.Revoke(List.of(new LockChange.Revoked(FIRST, 3))), "09" + "00000001" + client + three,
+                new LockChange.Open(), "0A", new LockChange.Reserve("a"), "0B" + name, new LockChange.EndTurn("a", 3), "0C" + name + three)
+                .forEach(LockTableTest::assertLogged);
+        Map.of(new HoldResponse.Held(3, 4), "01" + three + "00000004", new HoldResponse.Queued(3, 4), "02" + three + "00000004",
+                new HoldResponse.Taken(), "03", new HoldResponse.Missing(List.of(3L)), "05" + "00000001" + three,
+                new HoldResponse.Grants(List.of(new HoldResponse.Grant(3, 1, 1, 3))), "06" + "00000001" + three + one + one + three)
+                .forEach((response, hex) -> assertThat(((NodeAnswer.Data) table().answer(response)).bytes()).asHexString()
+                        .isEqualTo("0000000000000000" + hex));
+
+        change(new LockChange.Replicate(true));
+        Encoder out = new Encoder();
+        table().encodeClaims(out);
+        assertThat(out.toBytes()).isEmpty();
+        serve(acquire, true);
+        apply(new Entry.OnLocks(new LockChange.Reserve("a")));
+        table().encodeClaims(out);
+        String two = "0000000000000002";
+        assertThat(out.toBytes()).asHexString().isEqualTo("01" + "00000004" + two + "00000001" + name + three
+                + one + "00000001" + client + "0000000170" + "00000004" + two
+                + "00000001" + client + three + name + "00000001" + one + "0010000000000002" + "0000000000000000");
+    }
+
+    private static void assertLogged(LockChange change, String hex) {
+        Entry entry = new Entry(0, 0, 0, List.of(new Entry.OnLocks(change)));
+        assertThat(entry.encode()).asHexString().endsWith("06" + hex);
+        assertThat(Entry.decode(ByteBuffer.wrap(entry.encode()))).isEqualTo(entry);
     }
 
     @Test

@@ -5,14 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.checks.UpgradeLoad.Step;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.testkit.Await;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -72,8 +79,16 @@ final class RollingUpgradeTest {
             }
             Await.until(DurableData.TIMEOUT, "the same handle maps the new nodes", () -> probe.readPath().isMapped());
             readOwnWrites(probe);
-            run(released, current, Step.STOP, Step.CHECK);
+            Await.until(DurableData.TIMEOUT, "the cluster takes claims", () -> takesClaims(neighbour));
+            run(released, current, Step.ADVANCE, Step.ADVANCE, Step.STOP, Step.CHECK);
         }
+    }
+
+    /// The watch lasts as long as a client remembers that its claim was declined.
+    private static boolean takesClaims(Leasehold client) {
+        ClusterClient raw = Replicas.raw(client.session());
+        byte[] watch = new HoldRequest.Watch(new UUID(1, 2), 0, 1000).encode(new Encoder()).toBytes();
+        return !raw.ask(0, new Request.OnLocks(new LockRequest.OnHolds(watch)), raw.begin("a watch")).response().isDeclined();
     }
 
     private static void readOwnWrites(RemoteHashMap<Integer, Integer> map) {

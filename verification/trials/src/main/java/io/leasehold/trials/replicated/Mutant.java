@@ -46,7 +46,7 @@ public enum Mutant {
             case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.RatisSettings.setLog", "setAppendEntriesComposeEnabled",
                     (code, call) -> code.pop().iconst_0().with(call)), directory);
             case NO_LOCK_TERM -> plant(PlantedFault.in(MODULE + "raft.LockExpiry.due", "waitNanos", Change.SKIPPED), directory);
-            case NO_NEW_TOKEN -> plant(PlantedFault.in(MODULE + "state.LockTable.grant", "nextToken", Change.SKIPPED_AS_TRUE), directory);
+            case NO_NEW_TOKEN -> plant(PlantedFault.in(MODULE + "state.LockTable.nextToken", "max", Change.SKIPPED_AS_TRUE), directory);
             case NO_LOG_SYNC -> plant(PlantedFault.in("org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel.flush", "force",
                     Change.SKIPPED), directory);
             case NO_DIRECTORY_SYNC -> plant(PlantedFault.in(MODULE + "disk.Watermark.syncNames", "sync", Change.SKIPPED), directory);

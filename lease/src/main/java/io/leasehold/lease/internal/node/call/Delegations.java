@@ -41,6 +41,11 @@ public final class Delegations {
         }
 
         @Override
+        public boolean isWithdrawn() {
+            return !session.admission.getAsBoolean();
+        }
+
+        @Override
         public RdmaDevice device() {
             return fabric.device();
         }

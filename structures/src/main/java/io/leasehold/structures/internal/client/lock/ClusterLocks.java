@@ -3,16 +3,15 @@ package io.leasehold.structures.internal.client.lock;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.Comparators;
 import com.google.common.collect.MapMaker;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import io.leasehold.lease.call.Caller;
-import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.cluster.Acquaintance;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.HealthProbe;
+import io.leasehold.structures.internal.client.earlier.durable.EarlierLocks;
+import io.leasehold.structures.internal.client.holds.HoldClaim;
+import io.leasehold.structures.internal.client.holds.HoldClient;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -29,16 +28,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Gives one session the locks of a durable cluster. Thread-safe.
-public final class ClusterLocks {
+public final class ClusterLocks implements EarlierLocks.Leader {
     private static final System.Logger LOG = System.getLogger(ClusterLocks.class.getName());
     private static final int GROUP = Place.CATALOGUE.group();
-    /// Waiters must leave a session enough calls for its holders and its structures.
-    private static final int WAITERS_MAX = Caller.CALLS_MAX / 4;
     private static final Duration WAIT = Duration.ofSeconds(1);
     /// The values are weak too, because each refers to its key. Only the handles of locks keep a value reachable.
     private static final ConcurrentMap<Session, ClusterLocks> OF_SESSION = new MapMaker().weakKeys().weakValues().makeMap();
@@ -46,10 +43,11 @@ public final class ClusterLocks {
     private final Session session;
     private final Acquaintance acquaintance;
     private final Pacing pacing;
-    private final Semaphore places = new Semaphore(WAITERS_MAX, true);
+    private final EarlierLocks earlier = new EarlierLocks(this);
+    private final LeaderArbiter arbiter;
+    /// By their terms, since clients may share a session.
+    private final ConcurrentMap<Integer, HoldClient> holders = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
-    /// Each cluster has its own renewal threads, so that an unresponsive cluster cannot delay the renewals of locks in another.
-    private final Workers renewers = Workers.overflowing(Threads.WORKERS_MAX, true);
     private volatile ClusterClient client;
     /// A cluster that has granted a replicated lock never returns to unreplicated ones.
     private volatile boolean hasGranted;
@@ -62,6 +60,7 @@ public final class ClusterLocks {
         // A search that has failed leaves no leader behind, so what is out of date misleads only one instance.
         client = shared.knowsLeader() ? shared : acquaintance.startOver(TimeLimit.DEFAULT);
         hasGranted = acquaintance.hasHadLock();
+        arbiter = new LeaderArbiter(() -> client, pacing.clock(), this::noteGrant);
     }
 
     /// Returns nothing unless the session's nodes are durable.
@@ -78,8 +77,17 @@ public final class ClusterLocks {
         return client.begin(what, limit, own);
     }
 
-    Workers renewers() {
-        return renewers;
+    EarlierLocks earlier() {
+        return earlier;
+    }
+
+    HoldClaim claim(String name, int termMillis) {
+        return holders.computeIfAbsent(termMillis, _ -> new HoldClient(arbiter, termMillis, pacing)).claim(name);
+    }
+
+    /// See [LeaderArbiter#isWorthAsking].
+    boolean mayTakeClaims() {
+        return arbiter.isWorthAsking();
     }
 
     UUID newHolder() {
@@ -91,16 +99,17 @@ public final class ClusterLocks {
         return (int) client.peers().layout().members().stream().filter(member -> member.isActive() || member.isLeaving()).count();
     }
 
-    /// A client that names one member among several takes that member's unreplicated locks, as its peers of 0.2.0 do.
-    void warnUnlessNamesAreShared() {
+    @Override
+    public void warnUnlessNamesAreShared() {
         if (!session.isOfCluster() && replicas() > 1 && !hasWarned.getAndSet(true)) {
             LOG.log(System.Logger.Level.WARNING, "this client's locks exclude only the clients that name the same member, because the"
                     + " cluster's locks are not replicated; run `leasehold members locks replicated`");
         }
     }
 
-    boolean areReplicated(RetryDeadline deadline) {
-        return hasGranted || probe(client, deadline);
+    @Override
+    public boolean areReplicated(RetryDeadline deadline) {
+        return hasGranted || arbiter.isServed() || probe(client, deadline);
     }
 
     private static boolean probe(ClusterClient asker, RetryDeadline deadline) {
@@ -120,11 +129,18 @@ public final class ClusterLocks {
             return false;
         }
         hasGranted = false;
+        arbiter.forget();
         client = fresh;
         return true;
     }
 
-    NodeAnswer.Lock ask(LockRequest request, RetryDeadline deadline) {
+    private void noteGrant() {
+        hasGranted = true;
+        acquaintance.noteLock();
+    }
+
+    @Override
+    public NodeAnswer.Lock ask(LockRequest request, RetryDeadline deadline) {
         ClusterClient asker = client;
         ClusterClient.Reply reply = asker.ask(GROUP, new Request.OnLocks(request), deadline);
         if (reply.response().answer() instanceof NodeAnswer.Full(String cause) && cause.isEmpty()) {
@@ -133,27 +149,13 @@ public final class ClusterLocks {
         }
         NodeAnswer.Lock answer = ClusterClient.expect(reply.response().answer(), NodeAnswer.Lock.class, deadline);
         if (answer.token() != 0) {
-            hasGranted = true;
-            acquaintance.noteLock();
+            noteGrant();
         }
         if (answer.layoutVersion() > asker.peers().layout().version()) {
             // Each new structure changes the layout, and a lock must not wait for that.
             asker.peers().refresh(reply.node());
         }
         return answer;
-    }
-
-    /// Waits for up to `timeout` and a short time at most, and returns whether the lock is free.
-    boolean await(String name, Duration timeout, RetryDeadline deadline) {
-        // The response must come before the deadline, or a busy lock would look like an outage.
-        Duration wait = Comparators.min(Comparators.min(timeout, WAIT), deadline.remaining().dividedBy(4));
-        boolean hasPlace = Uninterruptibles.tryAcquireUninterruptibly(places, wait);
-        try {
-            int millis = (int) Math.ceilDiv(wait.toNanos() - deadline.elapsedNanos(), 1_000_000);
-            return ask(new LockRequest.Await(name, hasPlace ? millis : 0), deadline).isMet();
-        } finally {
-            places.release(hasPlace ? 1 : 0);
-        }
     }
 
     /// The replicated locks that are held, and that the client may read.

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.node.holds;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -251,6 +252,16 @@ public final class Holds {
     public Stream<Row> rowsOf(String text) {
         Name name = names.get(text);
         return name == null ? Stream.empty() : Stream.concat(name.holders.stream(), name.line.stream()).map(Claim::row);
+    }
+
+    public Stream<Row> claimsOf(UUID id) {
+        Client client = clients.get(id);
+        return client == null ? Stream.empty() : client.claims.values().stream().map(Claim::row);
+    }
+
+    /// A view with the principal of each claim.
+    public Multiset<String> principals() {
+        return Multisets.unmodifiableMultiset(principals);
     }
 
     /// All claims, by their clients.

@@ -55,6 +55,12 @@ public sealed interface LockRequest {
     record Holder(String name) implements LockRequest {
     }
 
+    /// Carries a `HoldRequest`: `Data`, the version of the layout and a `HoldResponse`. The node [declines][Response#isDeclined] it while
+    /// a member may be of 0.5.0 or earlier, or locks are not replicated.
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
+    record OnHolds(byte[] request) implements LockRequest {
+    }
+
     static boolean isName(String name) {
         return !name.isEmpty() && name.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX;
     }
@@ -76,6 +82,7 @@ public sealed interface LockRequest {
             case 7 -> new Replicate(in.bool());
             case 8 -> new Floor(in.i64());
             case 9 -> new Holder(name(in));
+            case 10 -> new OnHolds(in.bytes());
             default -> throw Decoder.unknown("lock request", code);
         };
     }
@@ -97,6 +104,7 @@ public sealed interface LockRequest {
             case Replicate replicate -> out.u8(7).bool(replicate.isOn);
             case Floor floor -> out.u8(8).i64(floor.token);
             case Holder holder -> out.u8(9).text(holder.name);
+            case OnHolds holds -> out.u8(10).bytes(holds.request);
         }
     }
 }

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.lock;
+package io.leasehold.structures.internal.client.earlier.durable;
 
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseException;

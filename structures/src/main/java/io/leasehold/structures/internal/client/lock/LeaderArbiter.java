@@ -1,0 +1,105 @@
+package io.leasehold.structures.internal.client.lock;
+
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.client.holds.Arbiter;
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Place;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.structures.internal.retry.RetryDeadline;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Takes requests about holds to the leader of a durable cluster's catalogue. A claim that the cluster declines looks `Taken`, and
+/// [#isWorthAsking] tells the difference. Thread-safe.
+final class LeaderArbiter implements Arbiter {
+    private static final int GROUP = Place.CATALOGUE.group();
+    /// A client notices so soon that the last member has been upgraded.
+    private static final long DECLINED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Supplier<ClusterClient> clients;
+    private final LongSupplier clock;
+    private final Runnable onGrant;
+    private volatile OptionalLong declinedNanos = OptionalLong.empty();
+    private volatile boolean isServed;
+
+    private record Versioned(long layoutVersion, HoldResponse response) {
+        static Versioned of(NodeAnswer.Data answer) {
+            return Decoder.read(answer.bytes(), in -> new Versioned(in.i64(), HoldResponse.decode(in)));
+        }
+    }
+
+    LeaderArbiter(Supplier<ClusterClient> clients, LongSupplier clock, Runnable onGrant) {
+        this.clients = clients;
+        this.clock = clock;
+        this.onGrant = onGrant;
+    }
+
+    /// False for a while after the cluster has declined a request.
+    boolean isWorthAsking() {
+        OptionalLong last = declinedNanos;
+        return last.isEmpty() || clock.getAsLong() - last.getAsLong() > DECLINED_NANOS;
+    }
+
+    /// Whether the cluster has served the last request.
+    boolean isServed() {
+        return isServed;
+    }
+
+    /// The cluster may be another from now on.
+    void forget() {
+        isServed = false;
+    }
+
+    private static Request.Body body(HoldRequest request) {
+        return new Request.OnLocks(new LockRequest.OnHolds(request.encode(new Encoder()).toBytes()));
+    }
+
+    @Override
+    public HoldResponse ask(HoldRequest request, RetryDeadline deadline) {
+        ClusterClient client = clients.get();
+        ClusterClient.Reply reply = client.ask(GROUP, body(request), deadline);
+        isServed = !reply.response().isDeclined();
+        if (reply.response().isDeclined()) {
+            declinedNanos = OptionalLong.of(clock.getAsLong());
+            if (request instanceof HoldRequest.Acquire) {
+                return new HoldResponse.Taken();
+            }
+            throw deadline.unavailable("the cluster takes no claims now", null);
+        }
+        if (reply.response().answer() instanceof NodeAnswer.Full(String cause) && cause.isEmpty()) {
+            return new HoldResponse.Full();
+        }
+        Versioned answer = Versioned.of(ClusterClient.expect(reply.response().answer(), NodeAnswer.Data.class, deadline));
+        if (answer.response instanceof HoldResponse.Held) {
+            onGrant.run();
+        }
+        if (answer.layoutVersion > client.peers().layout().version()) {
+            // Each new structure changes the layout, and a lock must not wait for that.
+            client.peers().refresh(reply.node());
+        }
+        return answer.response;
+    }
+
+    @Override
+    public CompletableFuture<HoldResponse> watch(HoldRequest.Watch request) {
+        Duration limit = Duration.ofMillis(request.millis()).plusNanos(ClusterClient.ATTEMPT_NANOS);
+        return clients.get().park(LogPosition.NONE, GROUP, body(request), limit, 0).thenApply(bytes -> {
+            if (Response.decode(bytes).answer() instanceof NodeAnswer.Data answer) {
+                return Versioned.of(answer).response;
+            }
+            throw NodeUnavailableException.of("the node hands over no locks now", null);
+        });
+    }
+}
