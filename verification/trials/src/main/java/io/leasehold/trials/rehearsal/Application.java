@@ -40,6 +40,7 @@ final class Application {
         this.plan = plan;
         this.journal = journal;
         subjects = makeSubjects();
+        locks().forEach(lock -> lock.keepsOrder = !plan.deployment().isOfRelease());
     }
 
     /// Makes structures with the plan's names and options, and empty models.
@@ -60,6 +61,10 @@ final class Application {
     /// The structures that client processes may share.
     List<RehearsedHistory> recorded() {
         return subjects.stream().filter(one -> one.name.startsWith(Plan.RECORDED)).map(RehearsedHistory.class::cast).toList();
+    }
+
+    List<RehearsedLock> locks() {
+        return subjects.stream().filter(RehearsedLock.class::isInstance).map(RehearsedLock.class::cast).toList();
     }
 
     void start(List<Leasehold> clients) {

@@ -46,10 +46,14 @@ final class Operator implements Environment {
     private final Neighbours neighbours;
     private final Crew crew;
     private final AtomicInteger files = new AtomicInteger();
+    private final String releasedClient;
     private @Nullable ClientKill clientKill;
+    private @Nullable ReleasedLocker locker;
 
-    Operator(Plan plan, Site site, Application application, Upheavals upheavals, Journal journal) {
+    /// @param releasedClient the class path of a [ReleasedLocker] for the first lock; empty for none
+    Operator(Plan plan, Site site, String releasedClient, Application application, Upheavals upheavals, Journal journal) {
         this.plan = plan;
+        this.releasedClient = releasedClient;
         this.site = site;
         this.application = application;
         this.upheavals = upheavals;
@@ -76,6 +80,9 @@ final class Operator implements Environment {
     @Override
     public void begin() throws IOException {
         repairs.mend();
+        if (!releasedClient.isEmpty() && !application.locks().isEmpty()) {
+            locker = new ReleasedLocker(site, releasedClient, application.locks().getFirst());
+        }
         List<RehearsedHistory> recorded = application.recorded();
         if (site.deployment.hasCrew()) {
             crew.start();
@@ -87,6 +94,7 @@ final class Operator implements Environment {
     @Override
     public void prepare() {
         Optional.ofNullable(clientKill).ifPresent(ClientKill::awaitWork);
+        Optional.ofNullable(locker).ifPresent(released -> released.start(application));
     }
 
     @Override
@@ -118,6 +126,10 @@ final class Operator implements Environment {
 
     @Override
     public void end() {
+        if (locker != null) {
+            locker.close();
+            journal.note(locker.toString());
+        }
         if (site.deployment.hasCrew()) {
             crew.audit();
             return;
@@ -131,6 +143,7 @@ final class Operator implements Environment {
     @Override
     public void close() {
         Optional.ofNullable(clientKill).ifPresent(ClientKill::close);
+        Optional.ofNullable(locker).ifPresent(ReleasedLocker::close);
         crew.close();
         site.close();
     }

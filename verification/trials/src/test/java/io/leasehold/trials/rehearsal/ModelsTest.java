@@ -120,6 +120,33 @@ final class ModelsTest {
     }
 
     @Test
+    void aTokenIsNew_andExceedsThoseOfHoldsThatBeganBeforeItsCall() {
+        LockModel lock = new LockModel();
+        lock.begin(5, 10, 20);
+        lock.begin(4, 15, 30);
+        assertThatThrownBy(() -> lock.begin(5, 15, 30)).hasMessageContaining("token 5 after 5");
+        assertThatThrownBy(() -> lock.begin(3, 25, 30)).hasMessageContaining("token 3 after 5");
+    }
+
+    @Test
+    void aHolderMayBeOverlappedOnlyIfItIsToldOfItsLoss() {
+        LockModel lock = new LockModel();
+        LockModel.Turn lost = lock.begin(1, 0, 10);
+        lock.end(lock.begin(2, 0, 20), 30);
+        assertThatThrownBy(() -> lock.end(lost, 40)).hasMessageContaining("two holders");
+
+        lock.end(lock.begin(3, 0, 50), 70);
+        LockModel.Turn reportedLate = lock.begin(4, 0, 60);
+        assertThatThrownBy(() -> lock.end(reportedLate, 80)).hasMessageContaining("two holders");
+    }
+
+    @Test
+    void waitersMayChangePlacesOnlyIfTheyArriveCloseTogether() {
+        LockModel.checkOrder(gap -> gap.toSeconds() < 1 ? List.of(1L, 3L, 2L) : List.of(4L, 5L, 6L));
+        assertThatThrownBy(() -> LockModel.checkOrder(_ -> List.of(1L, 3L, 2L))).hasMessageContaining("out of order");
+    }
+
+    @Test
     void aDestroyedStructureMayLackMembersForItsReplicas_onlyWhileOneIsTakenOut() {
         RehearsedStructure<?> subject = Kind.COUNTER.create(setting(2, RehearsedStructure.PATIENT));
         RuntimeException refusal = new IllegalArgumentException("'c' needs 2 durable nodes, and the cluster has 1");
