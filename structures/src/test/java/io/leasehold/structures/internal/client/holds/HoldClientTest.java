@@ -90,7 +90,7 @@ final class HoldClientTest {
     }
 
     @Test
-    void aHolderThatIsCutOffIsToldBeforeItsSuccessorStarts() {
+    void aHolderThatIsCutOffIsToldBeforeItsSuccessorStarts() throws Exception {
         arbiter.network = request -> {
             HoldResponse response = arbiter.serve(request);
             arbiter.pause(1000);
@@ -105,7 +105,7 @@ final class HoldClientTest {
         assertThat(arbiter.attempt(second, true)).isFalse();
 
         arbiter.run(20);
-        lost.join();
+        lost.get();
         assertThat(arbiter.attempt(second, true)).isTrue();
         assertThat(first.end()).isFalse();
     }
