@@ -38,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -221,6 +222,7 @@ final class ReplicatedHoldsTest {
     }
 
     @Test
+    @Tag("system")
     void aPrincipalLosesTheHoldsWhoseRightsItLoses_andAllClaimsWithItsToken() throws IOException {
         Certificates authority = new Certificates(root);
         Certificates.Pair own = authority.issue(AccessPolicy.NODE_PRINCIPAL);
