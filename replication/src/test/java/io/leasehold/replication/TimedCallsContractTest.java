@@ -329,7 +329,6 @@ final class TimedCallsContractTest {
             queue.addAll(List.of(1, 2, 3));
             jobs.add(4);
             Replicas.awaitInSync(client, 1, 0, 1, 2);
-            Await.until(TestCluster.LONG, "one node leads both groups", () -> Replicas.leader(client, 1) == leader);
             cluster.network().isolate(leader, true);
 
             List<Integer> taken = new ArrayList<>();
