@@ -19,7 +19,9 @@ public interface Delegation {
     CompletableFuture<Void> whenEnded();
 
     /// Whether the node no longer accepts the token or the authority that has admitted the session, even if that has ended.
-    boolean isWithdrawn();
+    default boolean isWithdrawn() {
+        return false;
+    }
 
     /// The node's device.
     RdmaDevice device();
