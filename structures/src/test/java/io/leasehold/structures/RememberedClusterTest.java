@@ -109,6 +109,31 @@ final class RememberedClusterTest {
     }
 
     @Test
+    void aRestartedNodeDoesNotHandItsLocksOnWhileAHolderOfItsLastRunCountsOnOne() throws IOException {
+        runWith();
+        cluster.start(0, 1);
+        SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        try (Relay first = new Relay(cluster.node(0).port());
+                Relay second = new Relay(cluster.node(1).port());
+                Leasehold cutOff = Leasehold.builder().nodes(first.address() + "," + second.address()).options(tcp).connect()) {
+            RemoteLock held = cutOff.lock("l");
+            assertThat(held.tryLock()).isTrue();
+            first.hold();
+            second.hold();
+            try {
+                cluster.kill(0);
+                cluster.start(0);
+                cluster.operator(0, 1).drain(0, false);
+                cluster.client(1).lock("l").lock();
+                assertThat(held.isHeldByCurrentThread()).as("a second holder").isFalse();
+            } finally {
+                first.restore();
+                second.restore();
+            }
+        }
+    }
+
+    @Test
     void statedMembersWinOverTheFile_andADrainedNodeForgets() throws IOException {
         runWith();
         cluster.start(0, 1);

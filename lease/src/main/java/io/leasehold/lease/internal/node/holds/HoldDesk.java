@@ -125,8 +125,10 @@ public final class HoldDesk {
     }
 
     /// Stops serving the cluster's locks until the next [#setStanding], unless one is held or awaited. Returns whether it has.
+    ///
+    /// The next node knows nothing of this one's last run, whose holders may count on their locks throughout the grace.
     public synchronized boolean tryRetire() {
-        boolean isIdle = ofCluster.machine.isIdle();
+        boolean isIdle = !time.isInGrace() && ofCluster.machine.isIdle();
         if (isIdle) {
             ofCluster.setStanding(false, ofCluster.hasPeers());
         }
