@@ -15,6 +15,7 @@ import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.RawClient;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.protocol.CallCodec;
@@ -85,6 +86,10 @@ final class StreamRulesTest {
         try (Relay relay = new Relay(fixture.node.address().port()); Session session = Session.connect(fixture.device,
                 EndpointAddress.parse(relay.address()), IMPATIENT.withPrincipal(fixture.principal))) {
             Caller caller = session.openHeap("heap").caller().orElseThrow();
+            // A clock probe that the pause catches would end the session sooner. Each request follows one of the eight.
+            for (int i = 0; i < 10; i++) {
+                RemoteHeap _ = session.openHeap("heap");
+            }
             CompletableFuture<byte[]> slow = caller.update(SWAPPING, HOLD, LONG);
             CompletableFuture<byte[]> work = fixture.nextHeld();
             relay.hold();
