@@ -18,7 +18,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Has the leader take holds and places from the clients that have lost their rights or their credentials. Thread-safe.
+/// Has the leader take holds and places from the clients that have lost their rights or their credentials. A revoked hold
+/// bars its name until it is released, or for one more term. Thread-safe.
 final class HoldRevoker {
     private final ReplicaAccessPolicy guard;
     /// The session by which each client with claims has last renewed them at this node.
@@ -64,7 +65,7 @@ final class HoldRevoker {
                 withdrawn.addAll(table.claimsOf(client.id, client.principal));
                 return null;
             }
-            return table.hasClaims(client.id) ? session : null;
+            return table.hasClaims(client.id, client.principal) ? session : null;
         }));
         revoke(withdrawn, proposer);
     }

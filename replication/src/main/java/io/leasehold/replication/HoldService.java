@@ -5,6 +5,7 @@ import io.leasehold.lease.call.Delegation;
 import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
+import io.leasehold.structures.internal.node.holds.Holds;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -12,10 +13,15 @@ import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Serves one session's [HoldRequest] at the leader of the catalogue, which has applied the entries of all earlier ones.
 ///
@@ -43,16 +49,58 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
     private CompletableFuture<Response> serve(HoldRequest request) {
         return switch (request) {
             case HoldRequest.Acquire acquire -> acquire.permits() == 1 ? acquire(acquire) : invalid("a lock has one permit");
-            case HoldRequest.Renew renew -> renew.kept().size() <= HoldRequest.CLAIMS_MAX
-                    ? renewBy(new LockChange.OnHolds(renew, session.principal(), 0, false)) : invalid("a renewal has too many claims");
+            case HoldRequest.Renew renew -> renew.kept().size() <= HoldRequest.CLAIMS_MAX ? renew(renew)
+                    : invalid("a renewal has too many claims");
             // A client gives up its own claim, which needs no right.
-            case HoldRequest.Release release -> proposer.propose(new LockChange.OnHolds(release, session.principal(), 0, false));
+            case HoldRequest.Release release -> table.knows(release, session.principal())
+                    ? proposer.propose(new LockChange.OnHolds(release, session.principal(), 0, false)) : missing(List.of(release.ticket()));
             case HoldRequest.Watch watch -> watch(watch);
         };
     }
 
     private static CompletableFuture<Response> invalid(String why) {
         return CompletableFuture.completedFuture(new Response(0, new NodeAnswer.Invalid(why)));
+    }
+
+    /// Responds without an entry. A deposed leader may be wrong, but then the client only gives up a hold that the log still protects.
+    private CompletableFuture<Response> missing(List<Long> tickets) {
+        return CompletableFuture.completedFuture(new Response(0, table.answer(new HoldResponse.Missing(tickets))));
+    }
+
+    /// Logs only the claims that the table has, and reports the others as missing.
+    private CompletableFuture<Response> renew(HoldRequest.Renew asked) {
+        Set<Long> claimed = table.claimsOf(asked.client(), session.principal()).stream().map(Holds.Row::ticket)
+                .collect(Collectors.toCollection(HashSet::new));
+        if (claimed.isEmpty()) {
+            return missing(asked.kept().stream().map(HoldRequest.Kept::ticket).toList());
+        }
+        List<HoldRequest.Kept> kept = new ArrayList<>();
+        List<Long> unknown = new ArrayList<>();
+        long lastTicket = asked.lastTicket();
+        for (HoldRequest.Kept one : asked.kept()) {
+            if (claimed.remove(one.ticket())) {
+                kept.add(one);
+            } else {
+                unknown.add(one.ticket());
+                // Its acquisition may be on its way into the log, and the renewal must not end it for being left out.
+                lastTicket = Math.min(lastTicket, Math.max(1, one.ticket()) - 1);
+            }
+        }
+        CompletableFuture<Response> logged = renewBy(
+                new LockChange.OnHolds(new HoldRequest.Renew(asked.client(), lastTicket, kept), session.principal(), 0, false));
+        return unknown.isEmpty() ? logged : logged.thenApply(response -> withMissing(response, unknown));
+    }
+
+    private Response withMissing(Response response, List<Long> unknown) {
+        if (!(response.answer() instanceof NodeAnswer.Data(byte[] bytes))) {
+            return response;
+        }
+        HoldResponse.Missing found = (HoldResponse.Missing) Decoder.read(bytes, in -> {
+            long _ = in.i64();
+            return HoldResponse.decode(in);
+        });
+        return new Response(response.timeMicros(),
+                table.answer(new HoldResponse.Missing(Stream.concat(found.tickets().stream(), unknown.stream()).toList())));
     }
 
     private Duration grace() {
@@ -90,12 +138,12 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
         return response;
     }
 
-    /// The first waiter of each term opens the lines.
+    /// The first waiter of each term opens the lines. A client without claims has shown no right to.
     private CompletableFuture<Response> watch(HoldRequest.Watch asked) {
         Duration wait = Duration.ofMillis(Math.max(0, asked.millis()));
         Duration grace = grace();
-        if (grace.isPositive()) {
-            return proposer.await(() -> false, Comparators.min(wait, grace))
+        if (grace.isPositive() || !table.hasClaims(asked.client(), session.principal())) {
+            return proposer.await(() -> false, grace.isPositive() ? Comparators.min(wait, grace) : wait)
                     .thenApply(_ -> new Response(0, table.answer(new HoldResponse.Grants(List.of()))));
         }
         Optional<Response> refusal = host.tokens().refusal(proposer);

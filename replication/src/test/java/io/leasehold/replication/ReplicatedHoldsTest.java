@@ -3,6 +3,8 @@ package io.leasehold.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Longs;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.WatchedPolicy;
 import io.leasehold.lease.internal.signals.Limit;
@@ -37,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +52,8 @@ final class ReplicatedHoldsTest {
     private static final Duration LONG = TestCluster.LONG;
     /// No hold of this term ends by itself during a test.
     private static final Duration HOUR = Duration.ofHours(1);
+    /// No log has such bytes by chance.
+    private static final long INVENTED = 0x1234_5678_9ABC_0000L;
 
     @TempDir
     private Path root;
@@ -104,7 +109,10 @@ final class ReplicatedHoldsTest {
 
     /// Makes a claim that nobody renews. It is empty if the cluster declines it.
     private static Optional<HoldResponse> claim(ClusterClient raw, String name, int termMillis) {
-        HoldRequest request = new HoldRequest.Acquire(UUID.randomUUID(), 1, name, 1, termMillis, true);
+        return serve(raw, new HoldRequest.Acquire(UUID.randomUUID(), 1, name, 1, termMillis, true));
+    }
+
+    private static Optional<HoldResponse> serve(ClusterClient raw, HoldRequest request) {
         return send(raw, new LockRequest.OnHolds(request.encode(new Encoder()).toBytes())).answer() instanceof NodeAnswer.Data(byte[] bytes)
                 ? Optional.of(Decoder.read(Arrays.copyOfRange(bytes, Long.BYTES, bytes.length), HoldResponse::decode)) : Optional.empty();
     }
@@ -192,6 +200,44 @@ final class ReplicatedHoldsTest {
     }
 
     @Test
+    void inventedClaimsAreMissing_andStayOutOfTheLog() throws IOException {
+        try (TestCluster cluster = durable(1).startAll()) {
+            ClusterClient raw = Replicas.raw(ready(cluster.connect()).session());
+            UUID client = UUID.randomUUID();
+            List<Long> tickets = LongStream.rangeClosed(1, 1000).map(i -> INVENTED + i).boxed().toList();
+            List<HoldRequest.Kept> kept = Stream.concat(Stream.of(1L), tickets.stream()).map(one -> new HoldRequest.Kept(one, 0)).toList();
+            assertThat(serve(raw, new HoldRequest.Renew(client, 1, kept.subList(1, kept.size()))))
+                    .contains(new HoldResponse.Missing(tickets));
+            assertThat(serve(raw, new HoldRequest.Release(client, 1))).contains(new HoldResponse.Missing(List.of(1L)));
+            assertThat(isStored(client.getLeastSignificantBits())).isFalse();
+
+            for (int ticket = 1; ticket <= 3; ticket += 2) {
+                assertThat(serve(raw, new HoldRequest.Acquire(client, ticket, "order-" + ticket, 1, Integer.MAX_VALUE, false)))
+                        .containsInstanceOf(HoldResponse.Held.class);
+            }
+            assertThat(isStored(client.getLeastSignificantBits())).isTrue();
+            // The claim 2 could be on its way, so the renewal ends none from there on.
+            assertThat(serve(raw, new HoldRequest.Renew(client, 3, List.of(kept.getFirst(), new HoldRequest.Kept(2, 0)))))
+                    .contains(new HoldResponse.Missing(List.of(2L)));
+            awaitClaims(cluster, 2);
+            assertThat(serve(raw, new HoldRequest.Renew(client, 3, kept))).contains(new HoldResponse.Missing(tickets));
+            assertThat(isStored(tickets.getLast())).isFalse();
+            awaitClaims(cluster, 1);
+        }
+    }
+
+    private boolean isStored(long number) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.filter(one -> one.getFileName().toString().startsWith("log_")).toList()) {
+                if (Bytes.indexOf(Files.readAllBytes(file), Longs.toByteArray(number)) >= 0) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    @Test
     void aWaiterOfAnEarlierReleaseGetsATurnInABusyLine() throws InterruptedException {
         try (TestCluster cluster = durable(1).startAll()) {
             AtomicBoolean isOver = new AtomicBoolean();
@@ -250,8 +296,8 @@ final class ReplicatedHoldsTest {
 
             Files.writeString(tokens, ops);
             assertThat(cluster.node(0).embedded().reload()).isTrue();
-            awaitClaims(cluster, 1);
-            assertThat(tokenOfOneHold(clients.getFirst().lock("stock"))).isGreaterThan(stock.token());
+            awaitClaims(cluster, 2);
+            assertThat(clients.getFirst().lock("stock").tryLock()).as("a hold that is neither released nor over").isFalse();
             assertThat(stock.whenLost()).succeedsWithin(LONG);
             assertThat(place).failsWithin(LONG);
             awaited.unlock();

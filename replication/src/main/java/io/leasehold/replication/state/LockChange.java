@@ -63,7 +63,7 @@ public sealed interface LockChange {
     record Overdue(UUID client, long index) {
     }
 
-    /// Ends claims against the will of their clients.
+    /// Ends claims against the will of their clients. A hold among them bars its name until its release, or for one more term.
     record Revoke(List<Revoked> claims) implements OfClaims {
     }
 

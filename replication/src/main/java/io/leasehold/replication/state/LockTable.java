@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -147,8 +148,13 @@ public final class LockTable {
                 .or(() -> claimedHold(name).map(row -> new Holder(row.principal(), row.token())));
     }
 
-    public synchronized boolean hasClaims(UUID client) {
-        return holds.claimsOf(client).findAny().isPresent();
+    public synchronized boolean hasClaims(UUID client, String principal) {
+        return holds.claimsOf(client).findFirst().filter(row -> row.principal().equals(principal)).isPresent();
+    }
+
+    /// Whether the client has a claim, or means a revoked hold that still lasts.
+    public synchronized boolean knows(HoldRequest.Release release, String principal) {
+        return hasClaims(release.client(), principal) || revokedHold(release, principal).isPresent();
     }
 
     public synchronized List<Holds.Row> claimsOf(UUID client, String principal) {
@@ -219,7 +225,7 @@ public final class LockTable {
             case LockChange.OnHolds asked -> {
                 return answer(switch (asked.request()) {
                     case HoldRequest.Acquire acquire -> acquire(acquire, asked, now);
-                    case HoldRequest.Release release -> holds.release(release, asked.principal(), step);
+                    case HoldRequest.Release release -> release(release, asked.principal(), now);
                     case HoldRequest.Renew renew -> holds.renew(renew, asked.principal(), step);
                     case HoldRequest.Watch watch -> grantsOf(watch, asked.principal());
                 });
@@ -266,11 +272,35 @@ public final class LockTable {
         }
     }
 
-    /// A place that has become a hold since the leader looked ends too.
+    /// A place ends. A holder may not hear of its loss for a whole term, so its claim becomes a single hold that its renewals do not
+    /// reach. That goes for a place that has become a hold since the leader looked, too.
     private void revoke(List<LockChange.Revoked> claims, Step step) {
         Set<LockChange.Revoked> meant = claims.stream().collect(Collectors.toSet());
-        holds.revoke(claims.stream().map(LockChange.Revoked::client).distinct().flatMap(holds::claimsOf)
-                .filter(row -> meant.contains(new LockChange.Revoked(row.client(), row.ticket()))).toList(), step);
+        List<Holds.Row> rows = claims.stream().map(LockChange.Revoked::client).distinct().flatMap(holds::claimsOf)
+                .filter(row -> meant.contains(new LockChange.Revoked(row.client(), row.ticket()))).toList();
+        Map<UUID, Integer> terms = holds.terms().stream().collect(Collectors.toMap(Holds.Term::client, Holds.Term::millis));
+        rows.stream().filter(row -> row.token() != 0).forEach(row -> add(new Row(row.name(), holderOf(row.client(), row.ticket()),
+                row.principal(), row.token(), Objects.requireNonNull(terms.get(row.client())), step.stamp())));
+        holds.revoke(rows, step);
+    }
+
+    /// Stands for a revoked claim among the single holds, and is as secret as the client's id.
+    private static UUID holderOf(UUID client, long ticket) {
+        return new UUID(client.getMostSignificantBits() ^ ticket, client.getLeastSignificantBits());
+    }
+
+    private Optional<Row> revokedHold(HoldRequest.Release release, String principal) {
+        UUID holder = holderOf(release.client(), release.ticket());
+        return principals.contains(principal)
+                ? singles.values().stream().filter(row -> row.holder.equals(holder) && row.principal.equals(principal)).findAny()
+                : Optional.empty();
+    }
+
+    private HoldResponse release(HoldRequest.Release release, String principal, ApplyContext now) {
+        HoldResponse response = holds.release(release, principal, new Step(now, true));
+        Optional<Row> revoked = revokedHold(release, principal);
+        revoked.ifPresent(row -> end(row.name, row::equals, now));
+        return revoked.isPresent() ? new HoldResponse.Missing(List.of()) : response;
     }
 
     void closeLines() {

@@ -134,6 +134,30 @@ final class LockTableTest {
     }
 
     @Test
+    void aRevokedHoldPassesOnOnlyAfterItsReleaseOrATerm_whichNoRenewalProlongs() {
+        change(new LockChange.Replicate(true));
+        UUID client = new UUID(0, 1);
+        claim(1);
+        serve(new HoldRequest.Acquire(client, 2, "b", 1, 60_000, false), true);
+        claim(2);
+        apply(new Entry.OnLocks(new LockChange.Revoke(List.of(new LockChange.Revoked(client, 1)))));
+        LockTable.Countdown rest = new LockTable.Countdown(60_000, new LockChange.Expire("a", index));
+        assertThat(serve(new HoldRequest.Renew(client, 2, List.of(new HoldRequest.Kept(1, 0), new HoldRequest.Kept(2, 0))), false))
+                .isEqualTo(new HoldResponse.Missing(List.of(1L)));
+        assertThat(tokenOf(2)).isZero();
+        assertThat(table().countdowns()).contains(rest);
+        change(rest.expiry());
+        assertThat(tokenOf(2)).isPositive();
+        assertThat(table().find("b")).isPresent();
+
+        claim(3);
+        apply(new Entry.OnLocks(new LockChange.Revoke(List.of(new LockChange.Revoked(new UUID(0, 2), 1)))));
+        assertThat(tokenOf(3)).isZero();
+        release(2);
+        assertThat(tokenOf(3)).isPositive();
+    }
+
+    @Test
     void aTurnThatNobodyTakesEnds() {
         change(new LockChange.Replicate(true));
         claim(1);
