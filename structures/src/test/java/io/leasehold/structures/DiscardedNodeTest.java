@@ -80,7 +80,7 @@ final class DiscardedNodeTest {
         }
         map(cluster.client(0, 1, 2)).putAll(entries("old"));
         Leasehold steady = discard();
-        assertThat(steady.lock("l").tryLock()).isTrue();
+        steady.lock("l").lock();
         for (int start = 0; start < 6; start++) {
             Leasehold late = cluster.client(0, 1, 2);
             assertThat(start % 2 == 0 && late.lock("l").tryLock()).isFalse();
@@ -123,9 +123,33 @@ final class DiscardedNodeTest {
         assertThat(map.values()).containsOnly("old");
         RemoteLock lock = client.lock("l");
         lock.lock();
-        discard();
+        discard().lock("l").lock();
+        assertThat(lock.isHeldByCurrentThread()).as("a second holder").isFalse();
         assertThat(lock.whenLost()).succeedsWithin(PATIENCE);
         assertThat(map.getAll(entries("").keySet())).isEqualTo(entries("new"));
+    }
+
+    @Test
+    void theNextLockNodeWaitsForAHolderThatIsCutOff() throws IOException {
+        found();
+        List<Relay> links = List.of(cluster.relay(0), cluster.relay(1), cluster.relay(2));
+        RemoteLock held = cluster.client(links.stream().map(Relay::address).collect(Collectors.joining(","))).lock("l");
+        assertThat(held.tryLock()).isTrue();
+        links.forEach(Relay::hold);
+        try {
+            discard().lock("l").lock();
+            assertThat(held.isHeldByCurrentThread()).as("a second holder").isFalse();
+        } finally {
+            links.forEach(Relay::restore);
+        }
+    }
+
+    @Test
+    void theDiscardOfAnotherNodeDelaysNoLock() {
+        found();
+        cluster.kill(2);
+        cluster.operator(0, 1).drain(2, true);
+        assertThat(cluster.client(0, 1).lock("l").tryLock()).isTrue();
     }
 
     @Test
@@ -135,7 +159,7 @@ final class DiscardedNodeTest {
         assertThat(lock.tryLock()).isTrue();
         lock.unlock();
 
-        assertThat(discard().lock("l").tryLock()).isTrue();
+        discard().lock("l").lock();
 
         assertThat(lock.tryLock()).isFalse();
     }

@@ -134,6 +134,29 @@ final class RememberedClusterTest {
     }
 
     @Test
+    void clientsOfTheClusterWaitForALoneHolderWhoseNodeHasRestarted() throws IOException {
+        runWith();
+        cluster.start(0, 1);
+        SessionOptions tcp = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
+        try (Relay relay = new Relay(cluster.node(1).port());
+                Leasehold cutOff = Leasehold.builder().nodes(relay.address()).options(tcp).holdTerm(Duration.ofSeconds(15)).connect()) {
+            RemoteLock held = cutOff.lock("l");
+            held.lock();
+            try (Leasehold before = Leasehold.builder().nodes(cluster.list(0, 1)).connect()) {
+                assertThat(before.lock("l").tryLock()).isFalse();
+            }
+            relay.hold();
+            try {
+                cluster.kill(1);
+                cluster.start(1);
+                assertThat(cluster.client(0, 1).lock("l").tryLock() && held.isHeldByCurrentThread()).as("a second holder").isFalse();
+            } finally {
+                relay.restore();
+            }
+        }
+    }
+
+    @Test
     void statedMembersWinOverTheFile_andADrainedNodeForgets() throws IOException {
         runWith();
         cluster.start(0, 1);

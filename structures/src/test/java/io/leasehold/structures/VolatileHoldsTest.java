@@ -268,6 +268,32 @@ final class VolatileHoldsTest {
     }
 
     @Test
+    void aWriterThatMayNotDestroyEndsNoHoldByFreeingAPartOfItsOwn() {
+        NodeOptions options = NODE.withPolicy(new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return true;
+            }
+
+            @Override
+            public boolean allowsDestroying(String principal, Target target) {
+                return false;
+            }
+        });
+        String first = "127.0.0.1:" + start(options);
+        String nodes = first + ",127.0.0.1:" + start(options.withNode(1));
+        connect(nodes, "holder").lock("l").lock();
+        String part = "lock/l@123456789abc";
+        Session creator = connect(first, "writer").session();
+        assertThat(creator.openOrCreate(part, 128)).isNotNull();
+
+        assertThatThrownBy(() -> connect(first, "writer").session().freeNamed(part)).isInstanceOf(AccessDeniedException.class);
+        creator.freeNamed(part);
+
+        assertThat(connect(nodes, "rival").lock("l").tryLock()).isFalse();
+    }
+
+    @Test
     void claimsCountAgainstTheQuotaOfLeases() {
         Leasehold client = connect("127.0.0.1:" + start(NODE.withPolicy(new AccessPolicy() {
             @Override

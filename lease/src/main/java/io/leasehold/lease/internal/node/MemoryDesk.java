@@ -318,7 +318,8 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
             throw noSuchName("named memory", request.name());
         }
         permissions.checkMayChange(session, AccessPolicy.Kind.NAMED, request.name());
-        if (space.account() != session.account) {
+        // Any writer can make memory for a lock that another holds.
+        if (space.account() != session.account || holds.wouldRevokeOther(space, session)) {
             permissions.checkMayDestroy(session, space.use().target());
         }
         holds.destroy(space, session);

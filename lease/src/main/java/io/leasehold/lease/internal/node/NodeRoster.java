@@ -101,9 +101,13 @@ public final class NodeRoster {
         if (isDiscarded || own.isAbsent() || own.hasLeft()) {
             return !isDiscarded && own.isAbsent();
         }
+        return precedesAllMembers(own);
+    }
+
+    private boolean precedesAllMembers(Listing one) {
         for (Listing other : listings.values()) {
-            int order = Long.compare(other.generation(), own.generation());
-            if (!other.hasLeft() && (order < 0 || (order == 0 && other.node() < self.node))) {
+            int order = Long.compare(other.generation(), one.generation());
+            if (!other.hasLeft() && (order < 0 || (order == 0 && other.node() < one.node()))) {
                 return false;
             }
         }
@@ -268,8 +272,17 @@ public final class NodeRoster {
         }
     }
 
+    private boolean isNews(Listing listing) {
+        Listing known = listings.get(listing.node());
+        return known == null || known.version() < listing.version();
+    }
+
     private void merge(List<Listing> news) {
+        List<Listing> discards = news.stream().filter(one -> one.isDiscarded() && isNews(one)).toList();
         news.forEach(listing -> listings.merge(listing.node(), listing, Listing::later));
+        if (self.durable == null && discards.stream().anyMatch(this::precedesAllMembers)) {
+            memory.holds().outwaitDiscardedLockNode();
+        }
         digest = listings.isEmpty() ? 0 : Hashing.farmHashFingerprint64().hashUnencodedChars(listings.toString()).asLong();
         noteAcquaintance();
         // A volatile node that has left stays out, whoever gets its number.

@@ -73,8 +73,9 @@ final class OwnNames {
     PeerPage page(int from) {
         meetHolds();
         long graceNanos = roster.isBlank() ? Math.max(0, graceEndNanos - clock.getAsLong()) : 0;
+        boolean hasOwnLocks = !loneLockers.isEmpty() || hasLoneClaims || holds.hasEarlierOwnHolders();
         return new PeerPage(roster.hasPeers(), (int) TimeUnit.NANOSECONDS.toMillis(graceNanos),
-                !spaces.isEmpty() || claims.containsValue(true), !loneLockers.isEmpty() || hasLoneClaims, roster.provisionalPage(from));
+                !spaces.isEmpty() || claims.containsValue(true), hasOwnLocks, roster.provisionalPage(from));
     }
 
     PeerPage page(NodeSession session, int from) {

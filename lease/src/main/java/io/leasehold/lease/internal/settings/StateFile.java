@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// leasehold-node-state 1
 /// cluster NAME                               URL-encoded
 /// term MILLIS                                0 if the node has granted no hold
+/// own-locks                                  only if it has granted locks of its own
 /// peer NODE VERSION clear|suspect ADDRESS    once for each member
 /// end
 /// ```
@@ -42,6 +43,7 @@ public final class StateFile implements GrantedTerms {
     private static final int USUAL_TERM_MILLIS = 4500;
     private static final int BYTES_MAX = 1 << 19;
     private static final String HEAD = "leasehold-node-state 1";
+    private static final String OWN_LOCKS = "own-locks";
     private static final String END = "end";
 
     private final @Nullable Path file;
@@ -49,6 +51,7 @@ public final class StateFile implements GrantedTerms {
     private final LongSupplier clock;
     private final long startNanos;
     private final long graceNanos;
+    private final boolean hadOwnLocks;
     private final List<Listing> recalled;
     // The monitor guards the rest.
     private Contents contents;
@@ -70,19 +73,21 @@ public final class StateFile implements GrantedTerms {
         }
     }
 
-    private record Contents(String cluster, int termMillis, List<Listing> peers) {
+    private record Contents(String cluster, int termMillis, boolean hasOwnLocks, List<Listing> peers) {
         String text() {
             return peers.stream().map(one -> "peer " + one.node() + " " + one.version() + (one.isActive() ? " clear " : " suspect ")
                     + one.address() + "\n").collect(Collectors.joining("",
-                            HEAD + "\ncluster " + cluster + "\nterm " + termMillis + "\n", END + "\n"));
+                            HEAD + "\ncluster " + cluster + "\nterm " + termMillis + "\n"
+                                    + (hasOwnLocks ? OWN_LOCKS + "\n" : ""), END + "\n"));
         }
 
         static Contents parse(String text) {
             List<String> lines = text.lines().toList();
             Preconditions.checkArgument(lines.size() >= 4 && lines.getFirst().equals(HEAD) && lines.getLast().equals(END),
                     "it is damaged, or of a later release");
-            return new Contents(after("cluster", lines.get(1)), Integer.parseUnsignedInt(after("term", lines.get(2))),
-                    lines.subList(3, lines.size() - 1).stream().map(Contents::parsePeer).toList());
+            boolean hasOwnLocks = lines.get(3).equals(OWN_LOCKS);
+            return new Contents(after("cluster", lines.get(1)), Integer.parseUnsignedInt(after("term", lines.get(2))), hasOwnLocks,
+                    lines.subList(hasOwnLocks ? 4 : 3, lines.size() - 1).stream().map(Contents::parsePeer).toList());
         }
 
         private static String after(String word, String line) {
@@ -107,6 +112,7 @@ public final class StateFile implements GrantedTerms {
         this.recalled = recalled;
         this.clock = clock;
         this.warnings = warnings;
+        hadOwnLocks = contents.hasOwnLocks;
         startNanos = clock.getAsLong();
         // That suffices even if this clock is 10 % fast and a holder's is 10 % slow.
         graceNanos = TimeUnit.MILLISECONDS.toNanos(earlierTermMillis) * 11 / 9;
@@ -114,7 +120,7 @@ public final class StateFile implements GrantedTerms {
 
     /// For a node that is durable or embedded, or listens at a port that the system has chosen.
     public static StateFile none() {
-        return new StateFile(null, new Contents("", 0, List.of()), List.of(), 0, () -> 0, _ -> { });
+        return new StateFile(null, new Contents("", 0, false, List.of()), List.of(), 0, () -> 0, _ -> { });
     }
 
     /// The directory of a node that is given none.
@@ -127,7 +133,7 @@ public final class StateFile implements GrantedTerms {
     ///
     /// @param directory `null` if the node is to keep no file
     public static StateFile open(@Nullable Path directory, Owner owner, LongSupplier clock, Consumer<String> warnings) {
-        Contents found = new Contents(owner.cluster(), 0, List.of());
+        Contents found = new Contents(owner.cluster(), 0, false, List.of());
         if (directory == null) {
             return new StateFile(null, found, List.of(), USUAL_TERM_MILLIS, clock, warnings);
         }
@@ -144,7 +150,8 @@ public final class StateFile implements GrantedTerms {
         List<Listing> recalled = owner.isStated || !found.cluster.equals(owner.cluster()) ? List.of() : found.peers;
         Optional<IOException> failure = prepare(directory);
         int termMillis = isSure && failure.isEmpty() ? found.termMillis : Math.max(found.termMillis, USUAL_TERM_MILLIS);
-        Contents kept = new Contents(owner.cluster(), termMillis, found.cluster.equals(owner.cluster()) ? found.peers : List.of());
+        Contents kept = new Contents(owner.cluster(), termMillis, found.hasOwnLocks,
+                found.cluster.equals(owner.cluster()) ? found.peers : List.of());
         StateFile state = new StateFile(file, kept, recalled, termMillis, clock, warnings);
         failure.ifPresent(state::warnOnce);
         return state;
@@ -178,7 +185,7 @@ public final class StateFile implements GrantedTerms {
     /// Returns when the peers are on the disk, or cannot be written.
     public synchronized void remember(List<Listing> peers) {
         if (!peers.equals(contents.peers)) {
-            write(new Contents(contents.cluster, contents.termMillis, List.copyOf(peers)));
+            write(new Contents(contents.cluster, contents.termMillis, contents.hasOwnLocks, List.copyOf(peers)));
         }
     }
 
@@ -188,11 +195,17 @@ public final class StateFile implements GrantedTerms {
     }
 
     @Override
-    public synchronized void record(int termMillis) {
+    public boolean hadOwnLocks() {
+        return hadOwnLocks;
+    }
+
+    @Override
+    public synchronized void record(int termMillis, boolean isOwn) {
         boolean hasWaitedOut = clock.getAsLong() - startNanos >= graceNanos;
-        int earlierMillis = hasWaitedOut && !hasGranted ? 0 : contents.termMillis;
+        boolean keepsEarlier = !hasWaitedOut || hasGranted;
         hasGranted = true;
-        write(new Contents(contents.cluster, Math.max(earlierMillis, termMillis), contents.peers));
+        write(new Contents(contents.cluster, Math.max(keepsEarlier ? contents.termMillis : 0, termMillis),
+                isOwn || (keepsEarlier && contents.hasOwnLocks), contents.peers));
     }
 
     private void write(Contents next) {

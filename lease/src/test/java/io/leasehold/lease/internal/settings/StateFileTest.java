@@ -47,8 +47,8 @@ final class StateFileTest {
         assertThat(directory).isEmptyDirectory();
         first.remember(PEERS);
         assertThat(open(OWNER).graceNanos()).isZero();
-        first.record(4500);
-        first.record(9000);
+        first.record(4500, false);
+        first.record(9000, false);
         assertThat(Files.readString(file())).isEqualTo(RECORDED);
 
         StateFile second = open(OWNER);
@@ -61,12 +61,26 @@ final class StateFileTest {
     @Test
     void aLongTermStaysOnRecordUntilARunHasWaitedItOut() throws IOException {
         Files.writeString(file(), RECORDED);
-        open(OWNER).record(4500);
+        open(OWNER).record(4500, false);
         StateFile next = open(OWNER);
         assertThat(next.graceNanos()).isEqualTo(11_000_000_000L);
         clock.addAndGet(next.graceNanos());
-        next.record(4500);
+        next.record(4500, false);
         assertThat(open(OWNER).graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+    }
+
+    @Test
+    void ownLocksStayOnRecordUntilARunHasWaitedThemOut() throws IOException {
+        Files.writeString(file(), RECORDED);
+        assertThat(open(OWNER).hadOwnLocks()).isFalse();
+        open(OWNER).record(9000, true);
+        assertThat(Files.readString(file())).isEqualTo(RECORDED.replace("term 9000\n", "term 9000\nown-locks\n"));
+        open(OWNER).record(4500, false);
+        StateFile next = open(OWNER);
+        assertThat(next.hadOwnLocks()).isTrue();
+        clock.addAndGet(next.graceNanos());
+        next.record(4500, false);
+        assertThat(open(OWNER).hadOwnLocks()).isFalse();
     }
 
     @Test
@@ -100,7 +114,7 @@ final class StateFileTest {
         Path blocked = Files.createFile(directory.resolve("plain")).resolve("state");
         StateFile state = StateFile.open(blocked, OWNER, clock::get, warnings::add);
         state.remember(PEERS);
-        state.record(4500);
+        state.record(4500, false);
         assertThat(state.graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
         assertThat(warnings).singleElement().asString().contains(blocked.toString(), "--members", "--state-dir");
     }

@@ -124,6 +124,11 @@ public final class HoldDesk {
         ofCluster.setStanding(isLockNode, hasPeers);
     }
 
+    /// Grants none of the cluster's locks while a holder may count on the node that kept them. Every member does so, since any may be next.
+    public synchronized void outwaitDiscardedLockNode() {
+        time.beginSuccession();
+    }
+
     /// Stops serving the cluster's locks until the next [#setStanding], unless one is held or awaited. Returns whether it has.
     ///
     /// The next node knows nothing of this one's last run, whose holders may count on their locks throughout the grace.
@@ -140,6 +145,11 @@ public final class HoldDesk {
         List<NodeSession> taken = List.copyOf(newLockers);
         newLockers.clear();
         return taken;
+    }
+
+    /// Whether a client may still count on one of the node's own locks from its last run.
+    public synchronized boolean hasEarlierOwnHolders() {
+        return time.isInGrace() && host.terms.hadOwnLocks();
     }
 
     public synchronized boolean hasOwnClaims() {
@@ -177,6 +187,11 @@ public final class HoldDesk {
             String lock = name.substring(ReservedNames.LOCK_PREFIX.length(), isPart ? name.lastIndexOf('@') : name.length());
             space.setGate(scope(isPart).add(lock, space, creator == null ? null : creator.id));
         }
+    }
+
+    /// Whether [#destroy] would take the lock from another principal.
+    public synchronized boolean wouldRevokeOther(Allocation space, NodeSession session) {
+        return space.gate() instanceof HoldScope.Cells cells && cells.wouldRevokeOther(session);
     }
 
     /// Takes the lock from its holder in the machine, since a session frees its memory.

@@ -4,6 +4,7 @@ import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
 import io.leasehold.lease.internal.node.memory.LeaseGate;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
@@ -22,8 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class HoldScope implements ResidentHolds.Host {
     /// A lease that waits asks again several times within this.
     private static final long WISH_NANOS = 50_000_000;
-    /// The longest that a silent client counts on its lease of a cell.
-    private static final int LEASED_TERM_MILLIS = 6000;
 
     final ResidentHolds machine;
     private final Object lock;
@@ -55,11 +54,11 @@ final class HoldScope implements ResidentHolds.Host {
         public boolean admits(BooleanSupplier hasLease, long patienceEndsNanos) {
             synchronized (lock) {
                 // A client needs both cells to begin, and goes from one to the other while it holds the lock.
-                boolean isAdmitted = !time.isInGrace() && !machine.isHeld(name)
+                boolean isAdmitted = !isInGrace() && !machine.isHeld(name)
                         && (isTurnOfLeases || !machine.isAwaited(name) || hasLease.getAsBoolean());
                 long nowNanos = time.nanos();
                 if (isAdmitted) {
-                    time.record(LEASED_TERM_MILLIS);
+                    time.record(HoldTime.LEASED_TERM_MILLIS, !isOfCluster);
                     creator = null;
                     isTurnOfLeases = false;
                 }
@@ -87,8 +86,17 @@ final class HoldScope implements ResidentHolds.Host {
             }
         }
 
+        private boolean isDestroyedBy(UUID session) {
+            return !isOfCluster || !session.equals(creator);
+        }
+
+        boolean wouldRevokeOther(NodeSession session) {
+            return isDestroyedBy(session.id) && machine.isHeld(name) && machine.firstOf(name) instanceof HoldCaller holder
+                    && !holder.principal().equals(session.principal);
+        }
+
         void destroyBy(UUID session) {
-            if (!isOfCluster || !session.equals(creator)) {
+            if (isDestroyedBy(session)) {
                 machine.destroy(name);
             }
         }
@@ -120,6 +128,10 @@ final class HoldScope implements ResidentHolds.Host {
         return added;
     }
 
+    private boolean isInGrace() {
+        return time.isInGrace() || (isOfCluster && time.isInSuccession());
+    }
+
     private List<Cells> cellsOf(String name) {
         return cells.containsKey(name) ? cells.get(name) : List.of();
     }
@@ -136,7 +148,7 @@ final class HoldScope implements ResidentHolds.Host {
 
     @Override
     public int approve(int termMillis) {
-        return time.approve(termMillis);
+        return time.approve(termMillis, !isOfCluster);
     }
 
     @Override
@@ -157,7 +169,7 @@ final class HoldScope implements ResidentHolds.Host {
 
     @Override
     public boolean isBarred(String name) {
-        return !isInCharge || time.isInGrace() || (cells.containsKey(name) && cells.get(name).stream().anyMatch(Cells::bars));
+        return !isInCharge || isInGrace() || (cells.containsKey(name) && cells.get(name).stream().anyMatch(Cells::bars));
     }
 
     @Override

@@ -7,6 +7,13 @@ import java.util.function.LongSupplier;
 
 /// Keeps the time of a node's holds: their terms, the node's pauses, and its grace after a restart. Not thread-safe.
 final class HoldTime {
+    /// The longest that a silent client counts on its lease of a cell.
+    static final int LEASED_TERM_MILLIS = 6000;
+    /// No node knows which terms a discarded one has granted. This covers leases and the default term, and the 250 ms in which clients
+    /// may still begin a hold there.
+    private static final long SUCCESSION_NANOS = (LEASED_TERM_MILLIS + 250) * 1_000_000L * 11 / 9;
+    /// Each record waits for the disk, so records grow by this factor.
+    private static final int RECORD_GROWTH = 4;
     /// The node looks at the clock far more often while it has claims.
     private static final long ABSENCE_NANOS = 500_000_000;
 
@@ -16,7 +23,10 @@ final class HoldTime {
     private final int termMillisMax;
     private final long graceEndNanos;
     private boolean isInGrace;
+    private boolean isInSuccession;
+    private long successionEndNanos;
     private int recordedMillis;
+    private boolean hasRecordedOwn;
     private long lookedNanos;
     private long lookedSystemNanos;
     private long awayNanos;
@@ -54,16 +64,39 @@ final class HoldTime {
         return isInGrace;
     }
 
-    int approve(int termMillis) {
+    void beginSuccession() {
+        isInSuccession = true;
+        successionEndNanos = nanos() + SUCCESSION_NANOS;
+    }
+
+    /// Whether a holder may still count on a lock of the cluster that a discarded node has granted.
+    boolean isInSuccession() {
+        isInSuccession = isInSuccession && successionEndNanos - nanos() > 0;
+        return isInSuccession;
+    }
+
+    int approve(int termMillis, boolean isOwn) {
         int granted = Math.min(termMillis, termMillisMax);
-        record(granted);
+        record(granted, isOwn);
         return granted;
     }
 
-    void record(int termMillis) {
-        if (termMillis > recordedMillis) {
-            recordedMillis = termMillis;
-            terms.record(termMillis);
+    void record(int termMillis, boolean isOwn) {
+        if (termMillis > recordedMillis || (isOwn && !hasRecordedOwn)) {
+            recordedMillis = Math.max(recordedMillis, roundUp(termMillis));
+            hasRecordedOwn |= isOwn;
+            terms.record(recordedMillis, hasRecordedOwn);
         }
+    }
+
+    private int roundUp(int termMillis) {
+        if (termMillis <= LockCells.USUAL_TERM_MILLIS) {
+            return LockCells.USUAL_TERM_MILLIS;
+        }
+        long rounded = LEASED_TERM_MILLIS;
+        while (rounded < termMillis) {
+            rounded *= RECORD_GROWTH;
+        }
+        return (int) Math.min(rounded, Math.max(termMillis, termMillisMax));
     }
 }

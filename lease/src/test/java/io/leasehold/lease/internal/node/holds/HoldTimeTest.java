@@ -24,7 +24,12 @@ final class HoldTimeTest {
                 }
 
                 @Override
-                public void record(int termMillis) {
+                public boolean hadOwnLocks() {
+                    return false;
+                }
+
+                @Override
+                public void record(int termMillis, boolean isOwn) {
                     recorded.add(termMillis);
                 }
             });
@@ -48,8 +53,17 @@ final class HoldTimeTest {
     }
 
     @Test
+    void risingTermsAreRecordedInFewSteps() {
+        for (int term = 4500; term <= 20_000; term++) {
+            assertThat(time.approve(term, false)).isEqualTo(term).isLessThanOrEqualTo(recorded.getLast());
+        }
+        assertThat(recorded).containsExactly(4500, 6000, 20_000);
+    }
+
+    @Test
     void eachLongerTermIsRecorded_andNoneExceedsTheNodesLongest() {
-        assertThat(List.of(4500, 1000, 4500, 60_000).stream().map(time::approve)).containsExactly(4500, 1000, 4500, 20_000);
+        assertThat(List.of(4500, 1000, 4500, 60_000).stream().map(term -> time.approve(term, false)))
+                .containsExactly(4500, 1000, 4500, 20_000);
         assertThat(recorded).containsExactly(4500, 20_000);
     }
 }

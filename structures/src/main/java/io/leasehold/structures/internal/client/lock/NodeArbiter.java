@@ -7,6 +7,7 @@ import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.holds.Arbiter;
 import io.leasehold.structures.internal.client.holds.HoldClient;
 import io.leasehold.structures.internal.client.type.Opener;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Reaches one run of a volatile node about its own locks or its cluster's, through whichever session the client has there. Thread-safe.
 final class NodeArbiter implements Arbiter {
@@ -37,6 +39,7 @@ final class NodeArbiter implements Arbiter {
     final HoldClient client;
     private final int node;
     private final long epoch;
+    private final AtomicBoolean isComparing = new AtomicBoolean();
     private volatile Way way;
     private volatile boolean hasSeenPeers;
 
@@ -78,6 +81,9 @@ final class NodeArbiter implements Arbiter {
 
     @Override
     public HoldResponse ask(HoldRequest request, RetryDeadline deadline) {
+        if (request instanceof HoldRequest.Renew && way.session.isOfCluster() && isComparing.compareAndSet(false, true)) {
+            Threads.upkeep("leasehold-lock-roster").start(this::compareRosters);
+        }
         try {
             return askOnce(request, deadline);
         } catch (LeaseException e) {
@@ -86,6 +92,17 @@ final class NodeArbiter implements Arbiter {
                 throw e instanceof NodeRestartedException ? NodeUnavailableException.of(String.valueOf(e.getMessage()), e) : e;
             }
             return Retry.after(e, deadline, NodeArbiter::retries, () -> askOnce(request, deadline));
+        }
+    }
+
+    /// A discarded node may go on renewing. The next renewal heeds what this learns, so that a silent registrar delays none.
+    private void compareRosters() {
+        try {
+            way.session.successor(Duration.ZERO).roster().compare();
+        } catch (LeaseException | IllegalStateException _) {
+            // The client is cut off or closed, which its renewals find out too.
+        } finally {
+            isComparing.set(false);
         }
     }
 
