@@ -90,7 +90,8 @@ final class TimedCallsContractTest {
             "RemoteCache\\.(put|set|insert|expire|expireLoadAfter|evictUnlessWritten)", "RemoteWorkQueue\\.(add|addAll|submit)",
             "Job\\.(release|renew)", "Lease\\.extend", "LeaseRequest\\.(of|read|write|withMaxLife)", "LeasedAllocation\\.(of|withMaxLife)",
             "Session\\.(acquireRead|acquireWrite|allocateLeased|takeFreeLock|takeFreeLockWithin)", "RemoteHeap\\.leaseChunk",
-            "Cluster\\.(watch|setIdleTimeout)", "Discovery\\.open", "MemoryNode\\.join", "(Backups|GroupMoves)\\.of");
+            "Cluster\\.(watch|setIdleTimeout)", "Discovery\\.open", "MemoryNode\\.join", "(Backups|GroupMoves)\\.of",
+            "Backups\\.loadObject");
 
     /// Ends a simulation, which would otherwise wait for the timers of an hour.
     private static final class Passed extends RuntimeException {
