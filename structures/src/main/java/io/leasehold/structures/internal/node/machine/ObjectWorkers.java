@@ -11,10 +11,10 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -37,12 +37,14 @@ final class ObjectWorkers {
     private static final int BLOCKED_FACTOR = 5;
     /// A type may sort or index all of a state between two reads or writes, so each so many bytes add the limit once more.
     private static final long TRANSFER_BYTES_PER_STALL = 10 << 20;
-    private static final int IDLE_SECONDS = 10;
+    /// An idle thread would keep the class loader of an application that has closed its embedded node.
+    private static final int IDLE_SECONDS = 1;
 
     private final int threads;
     private final Duration stallMax;
     private final LongSupplier clock;
-    private final ExecutorService supervised = Executors.newCachedThreadPool(THREADS);
+    private final ExecutorService supervised =
+            new ThreadPoolExecutor(0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), THREADS);
     private final ThreadPoolExecutor assistants;
 
     ObjectWorkers(int threads, Duration stallMax, LongSupplier clock) {
