@@ -4,6 +4,8 @@ import com.google.common.primitives.Bytes;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Timer;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.node.Service;
@@ -13,11 +15,13 @@ import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the [MachineCalls] of any machine in a node's resident engine, which checks rights and runs a repeated update once.
 final class MachineService implements Service {
+    /// The JDK's timer never ends, and would keep the class loader of the application that has started it.
+    private static final Timer DEADLINES = Threads.timer("leasehold-machine-timer");
     private final ResidentMemory memory;
     private final MachineFormat format;
     private final VolatileMachine machine;
@@ -108,8 +112,11 @@ final class MachineService implements Service {
             throw new Declined("the structure has no such query that waits");
         }
         long ticket = call.getLong();
-        return tickets.await(ticket, this::responseOf)
-                .completeOnTimeout(responseOf(new NodeAnswer.Value(ticket)), waitNanos, TimeUnit.NANOSECONDS);
+        CompletableFuture<byte[]> response = tickets.await(ticket, this::responseOf);
+        byte[] late = responseOf(new NodeAnswer.Value(ticket));
+        Future<?> deadline = DEADLINES.after(waitNanos, () -> response.complete(late));
+        CompletableFuture<byte[]> _ = response.whenComplete((_, _) -> deadline.cancel(false));
+        return response;
     }
 
     private byte[] responseOf(NodeAnswer answer) {
