@@ -3,6 +3,7 @@ package io.leasehold.benchmarks.subject;
 import com.google.common.base.Suppliers;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.TableStore;
@@ -43,11 +44,21 @@ public record DefaultsConnector(String nodes, Link link, @Nullable TlsFiles tls,
             MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(mebibytes << 20));
             return new DefaultsConnector(node.address().toString(), Link.LOCAL, null).connect();
         }
+
+        @Override
+        public boolean hasIdioms() {
+            return true;
+        }
     }
 
     @Override
     public Client connect() {
         return new Application(this, new CopyOnWriteArrayList<>());
+    }
+
+    @Override
+    public boolean hasIdioms() {
+        return true;
     }
 
     private static final class Application implements Client {
@@ -88,6 +99,11 @@ public record DefaultsConnector(String nodes, Link link, @Nullable TlsFiles tls,
         public TableStore table(String name) {
             RemoteHashMap<byte[], byte[]> map = open(name);
             return new JdkTableStore(map, map::getAll, map.async()::get, map.entrySet());
+        }
+
+        @Override
+        public IdiomStore idioms() {
+            return new LeaseholdIdioms(client);
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.leasehold.benchmarks.subject;
 import com.google.common.collect.Lists;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.Records;
@@ -59,6 +60,11 @@ record JedisConnector(String host, int port, int awaitedReplicas, boolean isPool
                 new PerThread<>(() -> new Jedis(server, config.build())), awaitedReplicas, new LongAdder());
     }
 
+    @Override
+    public boolean hasIdioms() {
+        return true;
+    }
+
     record JedisClient(@Nullable JedisPool pool, PerThread<Jedis> own, int awaitedReplicas, LongAdder exchanges) implements Client {
         <T extends @Nullable Object> T exchange(Function<Jedis, T> request) {
             exchanges.increment();
@@ -99,6 +105,11 @@ record JedisConnector(String host, int port, int awaitedReplicas, boolean isPool
         @Override
         public TableStore table(String name) {
             return new JedisHash(this, name.getBytes(StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public IdiomStore idioms() {
+            return new JedisIdioms(this);
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks.subject;
 
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.TableStore;
@@ -22,6 +23,11 @@ record RedissonConnector(String address) implements Connector {
         return new RedissonSession(Redisson.create(config));
     }
 
+    @Override
+    public boolean hasIdioms() {
+        return true;
+    }
+
     private record RedissonSession(RedissonClient client) implements Client {
         @Override
         public MapStore map(String name, long entries) {
@@ -39,6 +45,11 @@ record RedissonConnector(String address) implements Connector {
         public TableStore table(String name) {
             RMap<byte[], byte[]> map = client.getMap(name);
             return new JdkTableStore(map, map::getAll, map::getAsync, map.entrySet(SCAN_PAGE));
+        }
+
+        @Override
+        public IdiomStore idioms() {
+            return new RedissonIdioms(client);
         }
 
         @Override

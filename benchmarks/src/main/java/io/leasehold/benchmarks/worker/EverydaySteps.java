@@ -6,6 +6,7 @@ import com.google.common.primitives.Ints;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.EverydayData;
 import io.leasehold.benchmarks.workload.EverydayRow;
+import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
 import io.leasehold.benchmarks.workload.Records;
@@ -40,6 +41,7 @@ final class EverydaySteps {
     private final Workbench workbench;
     private final int keys;
     private final int valueBytes;
+    private @Nullable IdiomStore idioms;
 
     /// One operation.
     interface Step {
@@ -77,6 +79,7 @@ final class EverydaySteps {
             case SET_1M, GET_1M -> longValues(1 << 20, row == EverydayRow.SET_1M);
             case GET_ALL, ASYNC, SCAN -> reads(row, workbench.keep("table", this::fillTable));
             case QUEUE, QUEUE_BATCH, PING_PONG -> queued(row, workbench.keep("queue", () -> client.queue("queue")));
+            case SHORT_LIFE, JOB, LOCK, REFUSED_LOCK, HOT_LOCK -> idiom(row, idioms());
             case CONNECT, COLD_MIXED, FIRST_PUTS, LOAD -> throw new IllegalArgumentException(row + " repeats no step");
         };
     }
@@ -168,6 +171,35 @@ final class EverydaySteps {
             queue.put(value(0));
             check(answers.take(TAKE_TIMEOUT), 0);
         };
+    }
+
+    private IdiomStore idioms() {
+        idioms = idioms != null ? idioms : client.idioms();
+        return idioms;
+    }
+
+    private Step idiom(EverydayRow row, IdiomStore store) throws Exception {
+        if (row == EverydayRow.REFUSED_LOCK) {
+            // The steps run on other threads than this one.
+            workbench.keep("taken", () -> {
+                ofThread(1).idioms().lock("taken");
+                return true;
+            });
+            return () -> Preconditions.checkState(!store.tryLock("taken"), "the server has granted a lock twice");
+        }
+        return switch (row) {
+            case SHORT_LIFE -> () -> store.useBriefly(newName(), value(0));
+            case JOB -> () -> check(store.runJob(value(0)), 0);
+            default -> () -> {
+                String name = row == EverydayRow.HOT_LOCK ? "hot" : newName();
+                store.lock(name);
+                store.unlock(name);
+            };
+        };
+    }
+
+    private static String newName() {
+        return "order-" + ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
     }
 
     /// Starts a consumer with its own connection that moves each element to a second queue, and returns that.

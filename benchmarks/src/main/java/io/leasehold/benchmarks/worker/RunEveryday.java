@@ -81,7 +81,7 @@ public record RunEveryday(EverydayData data, List<Long> serverPids, EverydayRow 
         }
         List<Step> all = Lists.newArrayList(first);
         while (all.size() < row.threads) {
-            all.add((row == EverydayRow.THREADS ? steps.ofThread(all.size()) : steps).stepOf(row));
+            all.add((row == EverydayRow.THREADS || row == EverydayRow.HOT_LOCK ? steps.ofThread(all.size()) : steps).stepOf(row));
         }
         return () -> inThreads(all, latencies);
     }

@@ -17,6 +17,11 @@ public interface Client extends AutoCloseable {
         throw new UnsupportedOperationException("tables are not measured with this client");
     }
 
+    /// Only for a connector that [has them][Connector#hasIdioms].
+    default IdiomStore idioms() {
+        throw new UnsupportedOperationException("idioms are not measured with this client");
+    }
+
     /// Adds 1 to the one counter, and returns its new value.
     default long increment() {
         throw new UnsupportedOperationException("counters are not measured with this client");

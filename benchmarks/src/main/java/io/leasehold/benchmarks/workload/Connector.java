@@ -7,6 +7,10 @@ import java.util.List;
 public interface Connector extends Serializable {
     Client connect() throws Exception;
 
+    default boolean hasIdioms() {
+        return false;
+    }
+
     /// What the JVM of such a client needs.
     default List<String> javaOptions() {
         return List.of();

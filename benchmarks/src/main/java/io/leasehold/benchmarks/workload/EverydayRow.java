@@ -29,12 +29,18 @@ public enum EverydayRow {
     SCAN(Group.SHAPES, "scan of 20,000", 1, 0.8, 0.8, 0),
     ASYNC(Group.SHAPES, "1,000 asynchronous gets", 1, 1, 1, 0),
     QUEUE_BATCH(Group.SHAPES, "queue, 64 at once", 1, 0.8, 0.8, 0),
+    SHORT_LIFE(Group.IDIOMS, "make, write and destroy a map", 1, 0, 0, 0),
+    JOB(Group.IDIOMS, "add, receive and acknowledge a job", 1, 0.7, 0.7, 0),
+    LOCK(Group.IDIOMS, "lock and unlock a new name", 1, 0.9, 0.9, 0),
+    REFUSED_LOCK(Group.IDIOMS, "refused tryLock", 1, 0.9, 0.9, 0),
+    HOT_LOCK(Group.IDIOMS, "one lock, 4 threads on 2 sessions", 4, 0, 0, 0),
     /// It is the last, since its second consumer keeps waiting.
     PING_PONG(Group.SHAPES, "queue, ping-pong", 1, 0.8, 0.8, 0);
 
     /// Rows that have a geometric mean, with its targets.
     public enum Group {
-        SMALL_ENTRIES("the rows", 2.5, 1.2, 0.7), PHASES("the phases", 0, 0, 0), SHAPES("the shapes", 2, 1.1, 0);
+        SMALL_ENTRIES("the rows", 2.5, 1.2, 0.7), PHASES("the phases", 0, 0, 0), SHAPES("the shapes", 2, 1.1, 0),
+        IDIOMS("the idioms", 0, 0, 0);
 
         public final String label;
         public final Targets targets;
@@ -79,6 +85,6 @@ public enum EverydayRow {
 
     /// Whether one map of small entries is all that it uses.
     public boolean needsOnlyMap() {
-        return group != Group.SHAPES && this != HOT_KEY && this != QUEUE;
+        return group != Group.SHAPES && group != Group.IDIOMS && this != HOT_KEY && this != QUEUE;
     }
 }
