@@ -60,6 +60,9 @@ import org.jspecify.annotations.Nullable;
 /// have found none for its timeout. An interrupt ends it, and [#lockInterruptibly], within the grace too. The client releases a lock that
 /// is granted later.
 ///
+/// A volatile node grants no lock for some seconds after its restart, or after the discard of the node that kept the locks. [#tryLock()]
+/// waits for it as for an unreachable one.
+///
 /// Two handles of one name exclude each other, even in one thread; [Leasehold#lock] returns the same one each time.
 public final class RemoteLock implements Lock, RemoteStructure {
     private static final System.Logger LOG = System.getLogger(RemoteLock.class.getName());

@@ -6,15 +6,20 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
+import io.leasehold.structures.internal.client.lock.LeasedLockHold;
+import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -32,12 +37,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DiscardedNodeTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
+    /// How far the nodes' clocks are ahead.
+    private final AtomicLong skippedNanos = new AtomicLong();
     @AutoClose
     private final TestCluster cluster = TestCluster.inMemory(3);
 
     @BeforeEach
     void start() throws IOException {
-        cluster.over(Link.TCP);
+        cluster.over(Link.TCP).options(options -> options.withTerms(options.maxTerm(), PATIENCE)
+                .withClock(() -> SystemClock.NANOS.getAsLong() + skippedNanos.get()));
         for (int node = 0; node < 3; node++) {
             cluster.node(node).advertiseRelay();
         }
@@ -64,9 +72,10 @@ final class DiscardedNodeTest {
         map(cluster.client(0, 1, 2)).putAll(entries("old"));
     }
 
-    /// Returns a client of the remaining nodes, which has replaced all values.
+    /// Returns a client of the remaining nodes, which has replaced all values. Their wait for the holders of locks is over.
     private Leasehold discard() {
         cluster.operator(1, 2).drain(0, true);
+        skippedNanos.addAndGet(Duration.ofMillis(7700).toNanos());
         Leasehold steady = cluster.client(1, 2);
         map(steady).putAll(entries("new"));
         return steady;
@@ -123,9 +132,9 @@ final class DiscardedNodeTest {
         assertThat(map.values()).containsOnly("old");
         RemoteLock lock = client.lock("l");
         lock.lock();
-        discard().lock("l").lock();
-        assertThat(lock.isHeldByCurrentThread()).as("a second holder").isFalse();
+        cluster.operator(1, 2).drain(0, true);
         assertThat(lock.whenLost()).succeedsWithin(PATIENCE);
+        discard().lock("l").lock();
         assertThat(map.getAll(entries("").keySet())).isEqualTo(entries("new"));
     }
 
@@ -137,7 +146,11 @@ final class DiscardedNodeTest {
         assertThat(held.tryLock()).isTrue();
         links.forEach(Relay::hold);
         try {
-            discard().lock("l").lock();
+            cluster.operator(1, 2).drain(0, true);
+            Leasehold steady = cluster.client(1, 2);
+            assertThatThrownBy(() -> LeasedLockHold.begin(steady.session(), "lock/l", Duration.ZERO, InstantSource.system(),
+                    SystemSources.PACING)).as("the attempt of an earlier release").isInstanceOf(NodeUnavailableException.class);
+            assertThat(steady.lock("l").tryLock()).isTrue();
             assertThat(held.isHeldByCurrentThread()).as("a second holder").isFalse();
         } finally {
             links.forEach(Relay::restore);
@@ -145,11 +158,19 @@ final class DiscardedNodeTest {
     }
 
     @Test
+    void theDiscardOfALockNodeThatRespondsDelaysNoLock() {
+        found();
+        cluster.nodes().forEach(TestNode::heal);
+        cluster.operator(0, 1, 2).drain(0, true);
+        assertThat(cluster.client(1, 2).lockBuilder("l").timeout(Duration.ofSeconds(2)).open().tryLock()).isTrue();
+    }
+
+    @Test
     void theDiscardOfAnotherNodeDelaysNoLock() {
         found();
         cluster.kill(2);
         cluster.operator(0, 1).drain(2, true);
-        assertThat(cluster.client(0, 1).lock("l").tryLock()).isTrue();
+        assertThat(cluster.client(0, 1).lockBuilder("l").timeout(Duration.ofSeconds(2)).open().tryLock()).isTrue();
     }
 
     @Test

@@ -149,7 +149,8 @@ final class RememberedClusterTest {
             try {
                 cluster.kill(1);
                 cluster.start(1);
-                assertThat(cluster.client(0, 1).lock("l").tryLock() && held.isHeldByCurrentThread()).as("a second holder").isFalse();
+                RemoteLock next = cluster.client(0, 1).lockBuilder("l").timeout(Duration.ofSeconds(2)).open();
+                assertThatThrownBy(next::tryLock).isInstanceOf(NodeUnavailableException.class).hasStackTraceContaining("before a restart");
             } finally {
                 relay.restore();
             }

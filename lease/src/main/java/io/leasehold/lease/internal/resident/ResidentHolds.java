@@ -59,6 +59,9 @@ public interface ResidentHolds {
         /// Whether the lock may get no holder now.
         boolean isBarred(String name);
 
+        /// Whether all locks are barred, since an earlier run or another node may have granted them.
+        boolean isInGrace();
+
         boolean isName(String name);
 
         /// Whether the node is the one that decides on this scope.

@@ -100,7 +100,13 @@ public final class LeaseDemands {
         lease.state = State.STALLED;
         long nowNanos = clock.getAsLong();
         if (demand.patienceEndsNanos - nowNanos <= 0) {
-            refuse(demand, Reason.CONFLICT, "the lock was not free in time");
+            // A `tryLock` takes a conflict for another holder, whereas it waits for a node that is unavailable.
+            LeaseGate gate = lease.space.gate();
+            if (demand.turn == null && gate != null && gate.isUndecided()) {
+                refuse(demand, Reason.UNAVAILABLE, "the node waits for holders from before a restart or a discard");
+            } else {
+                refuse(demand, Reason.CONFLICT, "the lock was not free in time");
+            }
             return;
         }
         if (demand.turn == null) {

@@ -67,6 +67,13 @@ final class HoldScope implements ResidentHolds.Host {
             }
         }
 
+        @Override
+        public boolean isUndecided() {
+            synchronized (lock) {
+                return isInGrace() && !isClaimed();
+            }
+        }
+
         private boolean bars() {
             return space.isLeased() || (isTurnOfLeases && wishEndsNanos - time.nanos() > 0);
         }
@@ -128,7 +135,8 @@ final class HoldScope implements ResidentHolds.Host {
         return added;
     }
 
-    private boolean isInGrace() {
+    @Override
+    public boolean isInGrace() {
         return time.isInGrace() || (isOfCluster && time.isInSuccession());
     }
 

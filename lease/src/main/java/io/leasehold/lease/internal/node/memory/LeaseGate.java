@@ -9,4 +9,7 @@ public interface LeaseGate {
     /// @param hasLease whether the session has a lease on the memory already
     /// @param patienceEndsNanos until when the lease goes on asking
     boolean admits(BooleanSupplier hasLease, long patienceEndsNanos);
+
+    /// Whether nobody is known to hold or await the lock, which an earlier run or another node may have granted.
+    boolean isUndecided();
 }

@@ -169,6 +169,7 @@ final class NodeArbiter implements Arbiter {
             case HoldCalls.AMONG_PEERS -> hasSeenPeers = true;
             case HoldCalls.DENIED -> throw AccessDeniedException.of(detail, null);
             case HoldCalls.NOT_IN_CHARGE -> throw NodeRestartedException.of(detail);
+            case HoldCalls.UNDECIDED -> throw NodeUnavailableException.of(detail, null);
             default -> throw new IllegalArgumentException(detail);
         }
         return Objects.requireNonNull(decided.response());

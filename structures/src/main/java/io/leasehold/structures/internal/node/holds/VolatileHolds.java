@@ -110,6 +110,9 @@ public final class VolatileHolds implements ResidentHolds {
             return refusal(HoldCalls.DENIED,
                     "the node's policy does not allow '" + caller.principal() + "' to write NAMED 'lock/" + request.name() + "'");
         }
+        if (!request.waits() && host.isInGrace() && holds.rowsOf(request.name()).findAny().isEmpty()) {
+            return refusal(HoldCalls.UNDECIDED, "it waits for holders from before a restart or a discard");
+        }
         HoldResponse response = holds.acquire(new HoldRequest.Acquire(request.client(), request.ticket(), request.name(), 1,
                 host.approve(request.termMillis()), request.waits()), caller.principal(), caller.claimsMax(), change);
         if (response instanceof HoldResponse.Held || response instanceof HoldResponse.Queued) {

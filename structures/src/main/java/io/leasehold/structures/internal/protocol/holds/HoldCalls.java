@@ -12,6 +12,8 @@ public final class HoldCalls {
     public static final int DENIED = 2;
     public static final int NOT_IN_CHARGE = 3;
     public static final int MALFORMED = 4;
+    /// The node is waiting for holders that it cannot know, so it cannot tell a caller that does not wait whether the lock is free.
+    public static final int UNDECIDED = 5;
     private static final int USUAL_BYTES = 96;
 
     private HoldCalls() {
