@@ -16,6 +16,7 @@ import io.leasehold.lease.internal.node.fabric.NodeFabric;
 import io.leasehold.lease.internal.node.grant.ControlConnection;
 import io.leasehold.lease.internal.node.grant.LeaseRegister;
 import io.leasehold.lease.internal.node.view.ViewSocket;
+import io.leasehold.lease.internal.settings.StateFile;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.lease.internal.signals.ReplicaSignals;
 import io.leasehold.lease.internal.time.SystemClock;
@@ -80,7 +81,8 @@ public final class MemoryNode implements AutoCloseable {
         advertised = settings.advertised(address);
     }
 
-    /// Starts a node with a device of its own.
+    /// Starts a node with a device of its own. At a fixed port it grants no lock for its first 7.6 s, since clients may still count on the
+    /// locks of an earlier run.
     ///
     /// @throws io.leasehold.rdma.RdmaException if the device cannot be opened, or has less than the options ask for
     public static MemoryNode start(NodeOptions options) {
@@ -136,7 +138,9 @@ public final class MemoryNode implements AutoCloseable {
             SecureRandom secret = new SecureRandom();
             NodeRoster.Self self = new NodeRoster.Self(options.node(), newEpoch(secret), settings.clusterName(),
                     settings.stated(fabric.listener().address()), replication instanceof DurableIdentity durable ? durable : null);
-            NodeControl.Setup setup = new NodeControl.Setup(settings.pools(), settings.mapsReads(), SystemClock.NANOS, settings.state());
+            StateFile state = settings.state().orElseGet(() -> replication == null && owned && options.device().port() != 0
+                    ? StateFile.forgetful(options.clock()) : StateFile.none());
+            NodeControl.Setup setup = new NodeControl.Setup(settings.pools(), settings.mapsReads(), SystemClock.NANOS, state);
             NodeControl control = new NodeControl(options, setup, self, new SplittableRandom(secret.nextLong()), fabric,
                     new Ledger(Budget.OF_PROCESS), InstantSource.system(), replication);
             ViewSocket.awaitPredecessor(options.device().sharedMemoryDirectory(), fabric.listener().address().port());

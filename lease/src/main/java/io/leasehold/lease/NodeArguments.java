@@ -169,7 +169,7 @@ record NodeArguments(@Nullable Path conf, long memoryBytes, DeviceOptions device
         StateFile.Owner owner =
                 new StateFile.Owner(node, device.host(), device.port(), cluster, conf != null || !members.isEmpty(), setup.isEphemeral());
         return data != null || device.port() == 0 ? StateFile.none()
-                : StateFile.open(setup.stateDirectory(usual), owner, NodeOptions.ofMemory(memoryBytes).clock(), warnings);
+                : StateFile.open(setup.stateDirectory(usual), owner, options().maxTerm(), options().clock(), warnings);
     }
 
     NodeOptions options() {

@@ -164,7 +164,7 @@ public final class NodeMain {
                 MemoryNode unlessDurable = durable == null ? start.apply(options, settings) : null) {
             MemoryNode node = durable != null ? durable.node() : Objects.requireNonNull(unlessDurable);
             node.follow(peers);
-            settings.state().notice().ifPresent(notice -> err.println("leasehold node: the node " + notice));
+            settings.state().flatMap(StateFile::notice).ifPresent(notice -> err.println("leasehold node: the node " + notice));
             onHangup = () -> reload(node, policy, err);
             try (NodeMonitor monitor = arguments.setup().http().map(at -> monitors().start(node, options, settings, at)).orElse(null)) {
                 serve(arguments, node, durable != null ? durable.whenEnded() : node.whenEnded(), rendezvous, monitor, size, in, out,

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// How clients reach a node, which threads and pools it has and when it calls an election, beyond its [NodeOptions]. Immutable.
@@ -30,7 +31,7 @@ public final class NodeSettings {
     private final int threads;
     private final boolean mapsReads;
     private final String clusterName;
-    private final StateFile state;
+    private final @Nullable StateFile state;
 
     private NodeSettings(Builder builder) {
         clusterName = builder.clusterName;
@@ -80,8 +81,14 @@ public final class NodeSettings {
         return clusterName;
     }
 
-    StateFile state() {
-        return state;
+    /// Empty for an embedded node.
+    Optional<StateFile> state() {
+        return Optional.ofNullable(state);
+    }
+
+    /// Has an embedded node take each run for its first. Only tests use it, which choose their nodes' ports.
+    static Builder withoutPast(Builder builder) {
+        return builder.state(StateFile.none());
     }
 
     /// The address that the node states to its cluster, or an empty one if it listens at all of its host's and advertises none.
@@ -107,7 +114,7 @@ public final class NodeSettings {
         private Tls tls = Tls.NONE;
         private boolean mapsReads = true;
         private String clusterName = "";
-        private StateFile state = StateFile.none();
+        private @Nullable StateFile state;
         private @Nullable HostPort advertised;
         private Duration electionTimeout = Duration.ofMillis(500);
         private int threads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, USUAL_THREADS_MAX);

@@ -534,7 +534,7 @@ public final class Leasehold implements AutoCloseable {
 
         /// Sets how long the client's locks last without a renewal, 4.5 s by default. With a longer term a holder outlasts longer pauses,
         /// and others wait longer for the locks of a client that has died. A node grants at most its `--max-term`, and a node of 0.5.0 or
-        /// earlier ignores the setting.
+        /// earlier ignores the setting. Volatile nodes grant only the default unless all members can remember the term through a restart.
         ///
         /// @throws IllegalArgumentException unless the term is between 4.5 s and a day
         public Builder holdTerm(Duration term) {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rig.TestEntryPoints;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Ports;
@@ -28,7 +30,7 @@ final class ConnectingTest {
     private final int port = Ports.unused();
 
     private MemoryNode startNode() {
-        return MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)));
+        return MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast());
     }
 
     private Leasehold.Builder builder(Duration timeout) {
@@ -50,6 +52,10 @@ final class ConnectingTest {
                 assertThat(client.counter("starts").open().incrementAndGet()).isOne();
             }
         }
+    }
+
+    private static NodeSettings withoutPast() {
+        return ((NodeSettings.Builder) TestEntryPoints.call(NodeSettings.class.getName(), "withoutPast", NodeSettings.builder())).build();
     }
 
     @Test

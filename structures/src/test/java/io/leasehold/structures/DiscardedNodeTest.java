@@ -157,6 +157,30 @@ final class DiscardedNodeTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNextLockNodeWaitsOutALongTerm_evenIfItHasJoinedSince(boolean hasJoined) {
+        found();
+        cluster.client(cluster.list(0, 1, 2), builder -> builder.holdTerm(Duration.ofSeconds(18))).lock("l").lock();
+        String rest = cluster.list(1, 2);
+        if (hasJoined) {
+            cluster.start(3);
+            rest = cluster.list(3);
+            cluster.nodes().forEach(TestNode::heal);
+            cluster.operator(0, 1, 2, 3).rebalance();
+            cluster.operator(0, 1, 2, 3).drain(1, false);
+            cluster.operator(0, 2, 3).drain(2, false);
+            cluster.kill(0);
+        }
+        cluster.operator(rest).drain(0, true);
+
+        skippedNanos.addAndGet(Duration.ofSeconds(8).toNanos());
+        RemoteLock next = cluster.client(rest).lockBuilder("l").timeout(Duration.ofMillis(300)).open();
+        assertThatThrownBy(next::tryLock).isInstanceOf(NodeUnavailableException.class).hasStackTraceContaining("waits for holders");
+        skippedNanos.addAndGet(Duration.ofSeconds(15).toNanos());
+        assertThat(cluster.client(rest).lock("l").tryLock()).isTrue();
+    }
+
     @Test
     void theDiscardOfALockNodeThatRespondsDelaysNoLock() {
         found();

@@ -3,12 +3,14 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeMain;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
@@ -154,6 +156,43 @@ final class RememberedClusterTest {
             } finally {
                 relay.restore();
             }
+        }
+    }
+
+    private static void assertWaitsForEarlierHolders(Leasehold client) {
+        assertThatThrownBy(client.lockBuilder("l").timeout(Duration.ofSeconds(1)).open()::tryLock)
+                .isInstanceOf(NodeUnavailableException.class).hasStackTraceContaining("waits for holders");
+    }
+
+    @Test
+    void aSuccessorThatRestartsGoesOnWaiting() {
+        runWith();
+        cluster.start(0, 1);
+        cluster.operator(0, 1).rebalance();
+        cluster.kill(0);
+        cluster.operator(1).drain(0, true);
+        cluster.kill(1);
+        cluster.start(1);
+        assertWaitsForEarlierHolders(cluster.client(1));
+    }
+
+    @Test
+    void aLockNodeThatHasLostItsFileHearsOfItsLastRunFromItsNeighbour() throws IOException {
+        runWith();
+        cluster.start(0, 1);
+        assertThat(cluster.client(0, 1).lockBuilder("l").timeout(Duration.ofSeconds(3)).open().tryLock()).isTrue();
+        cluster.kill(0);
+        Path file = directory.resolve("node-0-127.0.0.1-" + cluster.node(0).port());
+        Files.delete(file);
+        cluster.start(0);
+        Await.until(TestCluster.LONG, "the node to hear of its cluster", () -> Files.exists(file));
+        assertWaitsForEarlierHolders(cluster.client(0, 1));
+    }
+
+    @Test
+    void anEmbeddedNodeAtAFixedPortWaitsForEarlierHolders() {
+        try (MemoryNode _ = MemoryNode.start(cluster.node(0).options()); Leasehold client = Leasehold.connect(cluster.list(0))) {
+            assertWaitsForEarlierHolders(client);
         }
     }
 

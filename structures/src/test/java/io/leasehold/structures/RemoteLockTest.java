@@ -11,10 +11,12 @@ import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestEntryPoints;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
@@ -129,6 +131,10 @@ final class RemoteLockTest {
         }
         assertThat(clients.getFirst().counter("counter").open().get()).isEqualTo(4L * count);
         assertThat(tokens).isSorted().doesNotHaveDuplicates();
+    }
+
+    private static NodeSettings withoutPast() {
+        return ((NodeSettings.Builder) TestEntryPoints.call(NodeSettings.class.getName(), "withoutPast", NodeSettings.builder())).build();
     }
 
     @Test
@@ -258,7 +264,7 @@ final class RemoteLockTest {
         node.close();
         assertLost(lock);
         Future<Long> next = threads.submit(() -> tokenOfOneHold(lock));
-        start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)));
+        own(MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast()));
         assertThat(next.get()).isGreaterThan(token);
     }
 
@@ -323,7 +329,7 @@ final class RemoteLockTest {
         long token = tokenOfOneHold(lockAt(client, "lock", Duration.ofDays(1)));
 
         node.close();
-        start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)));
+        own(MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast()));
 
         assertThat(tokenOfOneHold(connect("127.0.0.1:" + port).lock("lock"))).isGreaterThan(token);
     }

@@ -77,6 +77,11 @@ public final class TestNode {
                 .withDevice(usual.device().withAddress(HOST, Integer.parseInt(flag(arguments, "--port"))));
     }
 
+    /// Settings with which an embedded node at a fixed port does not wait for the lock holders of an earlier run.
+    private static NodeSettings.Builder withoutPast() {
+        return (NodeSettings.Builder) TestEntryPoints.call(NodeSettings.class.getName(), "withoutPast", NodeSettings.builder());
+    }
+
     /// Runs its later processes on the class path of another release.
     public TestNode release(String otherClassPath) {
         classPath = otherClassPath;
@@ -223,7 +228,7 @@ public final class TestNode {
     }
 
     private void embed(List<String> members) {
-        NodeSettings.Builder builder = cluster.settings.apply(NodeSettings.builder());
+        NodeSettings.Builder builder = cluster.settings.apply(withoutPast());
         NodeSettings settings = (relay == null ? builder : builder.advertise(address())).build();
         if (cluster.isDurable()) {
             // The API has no way to give a node a wrong clock.

@@ -11,6 +11,9 @@ public final class LockCells {
     public static final int CELL_BYTES = ReservedNames.LOCK_BYTES / 2;
     /// The term of a hold in the machine, unless the client asks for another. A node grants it whatever its longest lease is.
     public static final int USUAL_TERM_MILLIS = 4500;
+    /// What a node waits out if it knows of no longer term. It covers the usual one, a lease of a cell, and the 250 ms in which clients may
+    /// still begin a hold at a discarded node.
+    public static final int ASSUMED_TERM_MILLIS = 6250;
     private static final int NAME_BYTES_MAX = 255;
     /// A client raises a token by so much without the consent of the node's clock.
     private static final long STEP_MICROS = TimeUnit.SECONDS.toMicros(1);

@@ -51,6 +51,13 @@ public interface Roster {
     /// discarded without knowing it.
     void compare();
 
+    /// Sends the questions of [#compare] to the registrars that are connected. The result waits for the responses, and does the rest.
+    Runnable beginComparison();
+
+    /// Tells the volatile members of a term for which the lock node may grant locks. Returns how much of it each of its successors would
+    /// wait out.
+    int shareTerm(int termMillis);
+
     /// The nodes that have left, with the addresses that the program has for them. A restore from a backup may bring them back.
     Map<Integer, String> formerMembers();
 

@@ -43,6 +43,7 @@ public final class NodeRoster {
     private int durableBelow;
     private long digest;
     private boolean isDiscarded;
+    private boolean hasHeardOfEarlierRun;
     private StateFile state = StateFile.none();
 
     /// What a node knows of itself when it starts.
@@ -135,9 +136,21 @@ public final class NodeRoster {
         if (news.stream().anyMatch(Listing::hasLeft)) {
             throw MemoryDesk.bad("a peer has no address");
         }
+        // Others list a node as clear, or change its listing, only once it has known its cluster.
+        if (isBlank() && news.stream().anyMatch(one -> one.node() == self.node && (one.isActive() || one.version() > 0))) {
+            noteEarlierRun();
+        }
         news.forEach(this::mergeProvisional);
         remember();
         return new Done();
+    }
+
+    /// The node has lost its file, or takes the place of one on another host.
+    private void noteEarlierRun() {
+        if (state.seemsNew() && !hasHeardOfEarlierRun) {
+            hasHeardOfEarlierRun = true;
+            memory.holds().outwaitLockNode();
+        }
     }
 
     /// Takes the addresses, by number, of the node's configuration or its registry.
@@ -202,6 +215,9 @@ public final class NodeRoster {
         }
         requireNoBusyLock(List.of(next));
         join(request.cluster());
+        if (own.isAbsent() && next.version() > Listing.first(self.node, next.generation(), true, "").version()) {
+            noteEarlierRun();
+        }
         merge(List.of(next));
         freeLocksIfLeft();
         if (next.hasLeft() && request.discards()) {
@@ -281,7 +297,7 @@ public final class NodeRoster {
         List<Listing> discards = news.stream().filter(one -> one.isDiscarded() && isNews(one)).toList();
         news.forEach(listing -> listings.merge(listing.node(), listing, Listing::later));
         if (self.durable == null && discards.stream().anyMatch(this::precedesAllMembers)) {
-            memory.holds().outwaitDiscardedLockNode();
+            memory.holds().outwaitLockNode();
         }
         digest = listings.isEmpty() ? 0 : Hashing.farmHashFingerprint64().hashUnencodedChars(listings.toString()).asLong();
         noteAcquaintance();

@@ -11,6 +11,9 @@ public interface ResidentHolds {
     /// What calls give as their allocation to reach a scope.
     long OWN = -1;
     long OF_CLUSTER = -2;
+    /// A call with this one tells a member of a term that the lock node may grant, as 32 bits of milliseconds. The response has two such
+    /// numbers: the longest term that the member knows of, and the longest that it would wait out even after a restart.
+    long TERMS = -3;
 
     /// Runs a request, which may hold anything. It does not throw.
     ///

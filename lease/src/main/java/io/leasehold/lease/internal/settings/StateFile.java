@@ -3,6 +3,7 @@ package io.leasehold.lease.internal.settings;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Splitter;
 import io.leasehold.lease.internal.names.Listing;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.resident.GrantedTerms;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.internal.shared.HostSystem;
@@ -14,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// leasehold-node-state 1
 /// cluster NAME                               URL-encoded
 /// term MILLIS                                0 if the node has granted no hold
+/// shared MILLIS                              only if it has been told of a long term at its cluster's lock node
 /// own-locks                                  only if it has granted locks of its own
 /// peer NODE VERSION clear|suspect ADDRESS    once for each member
 /// end
@@ -39,10 +42,9 @@ import org.jspecify.annotations.Nullable;
 public final class StateFile implements GrantedTerms {
     /// A directory keeps the files that were written last.
     static final int FILES_MAX = 1024;
-    /// A client's default term, which a node assumes if it cannot know better.
-    private static final int USUAL_TERM_MILLIS = 4500;
     private static final int BYTES_MAX = 1 << 19;
     private static final String HEAD = "leasehold-node-state 1";
+    private static final String SHARED = "shared";
     private static final String OWN_LOCKS = "own-locks";
     private static final String END = "end";
 
@@ -53,6 +55,7 @@ public final class StateFile implements GrantedTerms {
     private final long graceNanos;
     private final boolean hadOwnLocks;
     private final List<Listing> recalled;
+    private final Outlook outlook;
     // The monitor guards the rest.
     private Contents contents;
     private boolean hasGranted;
@@ -73,11 +76,25 @@ public final class StateFile implements GrantedTerms {
         }
     }
 
-    private record Contents(String cluster, int termMillis, boolean hasOwnLocks, List<Listing> peers) {
+    /// How far the node can rely on its file.
+    private enum Outlook {
+        SURE,
+        /// The node has found no file, and takes this for its first run.
+        FIRST,
+        /// The next run may find nothing.
+        FORGETFUL
+    }
+
+    private record Contents(String cluster, int termMillis, int sharedMillis, boolean hasOwnLocks, List<Listing> peers) {
+        static Contents empty(String cluster, int termMillis) {
+            return new Contents(cluster, termMillis, 0, false, List.of());
+        }
+
         String text() {
             return peers.stream().map(one -> "peer " + one.node() + " " + one.version() + (one.isActive() ? " clear " : " suspect ")
                     + one.address() + "\n").collect(Collectors.joining("",
                             HEAD + "\ncluster " + cluster + "\nterm " + termMillis + "\n"
+                                    + (sharedMillis > 0 ? SHARED + " " + sharedMillis + "\n" : "")
                                     + (hasOwnLocks ? OWN_LOCKS + "\n" : ""), END + "\n"));
         }
 
@@ -85,9 +102,12 @@ public final class StateFile implements GrantedTerms {
             List<String> lines = text.lines().toList();
             Preconditions.checkArgument(lines.size() >= 4 && lines.getFirst().equals(HEAD) && lines.getLast().equals(END),
                     "it is damaged, or of a later release");
-            boolean hasOwnLocks = lines.get(3).equals(OWN_LOCKS);
-            return new Contents(after("cluster", lines.get(1)), Integer.parseUnsignedInt(after("term", lines.get(2))), hasOwnLocks,
-                    lines.subList(hasOwnLocks ? 4 : 3, lines.size() - 1).stream().map(Contents::parsePeer).toList());
+            int next = 3;
+            int sharedMillis = lines.get(next).startsWith(SHARED) ? Integer.parseUnsignedInt(after(SHARED, lines.get(next++))) : 0;
+            boolean hasOwnLocks = lines.get(next).equals(OWN_LOCKS);
+            return new Contents(after("cluster", lines.get(1)), Integer.parseUnsignedInt(after("term", lines.get(2))), sharedMillis,
+                    hasOwnLocks,
+                    lines.subList(hasOwnLocks ? next + 1 : next, lines.size() - 1).stream().map(Contents::parsePeer).toList());
         }
 
         private static String after(String word, String line) {
@@ -105,22 +125,28 @@ public final class StateFile implements GrantedTerms {
         }
     }
 
-    private StateFile(@Nullable Path file, Contents contents, List<Listing> recalled, int earlierTermMillis, LongSupplier clock,
+    private StateFile(@Nullable Path file, Contents contents, List<Listing> recalled, Outlook outlook, LongSupplier clock,
             Consumer<String> warnings) {
         this.file = file;
         this.contents = contents;
         this.recalled = recalled;
+        this.outlook = outlook;
         this.clock = clock;
         this.warnings = warnings;
         hadOwnLocks = contents.hasOwnLocks;
         startNanos = clock.getAsLong();
         // That suffices even if this clock is 10 % fast and a holder's is 10 % slow.
-        graceNanos = TimeUnit.MILLISECONDS.toNanos(earlierTermMillis) * 11 / 9;
+        graceNanos = TimeUnit.MILLISECONDS.toNanos(contents.termMillis) * 11 / 9;
     }
 
-    /// For a node that is durable or embedded, or listens at a port that the system has chosen.
+    /// For a node that is durable, or listens at a port that the system has chosen.
     public static StateFile none() {
-        return new StateFile(null, new Contents("", 0, false, List.of()), List.of(), 0, () -> 0, _ -> { });
+        return new StateFile(null, Contents.empty("", 0), List.of(), Outlook.SURE, () -> 0, _ -> { });
+    }
+
+    /// For a node that keeps no file, although clients may know its port from an earlier run.
+    public static StateFile forgetful(LongSupplier clock) {
+        return new StateFile(null, Contents.empty("", LockCells.ASSUMED_TERM_MILLIS), List.of(), Outlook.FORGETFUL, clock, _ -> { });
     }
 
     /// The directory of a node that is given none.
@@ -132,27 +158,32 @@ public final class StateFile implements GrantedTerms {
     /// Reads the file of a node that is about to start. It leaves the file as it is, since another process may still have the port.
     ///
     /// @param directory `null` if the node is to keep no file
-    public static StateFile open(@Nullable Path directory, Owner owner, LongSupplier clock, Consumer<String> warnings) {
-        Contents found = new Contents(owner.cluster(), 0, false, List.of());
+    /// @param maxTerm the longest that the node grants, which it waits out if its file is damaged
+    public static StateFile open(@Nullable Path directory, Owner owner, Duration maxTerm, LongSupplier clock, Consumer<String> warnings) {
         if (directory == null) {
-            return new StateFile(null, found, List.of(), USUAL_TERM_MILLIS, clock, warnings);
+            return forgetful(clock);
         }
+        Contents found = Contents.empty(owner.cluster(), 0);
         Path file = directory.toAbsolutePath().resolve(owner.fileName());
-        boolean isSure = !owner.isEphemeral;
-        if (Files.exists(file)) {
+        boolean exists = Files.exists(file);
+        if (exists) {
             try (InputStream in = Files.newInputStream(file)) {
                 found = Contents.parse(new String(in.readNBytes(BYTES_MAX), StandardCharsets.UTF_8));
             } catch (IOException | IllegalArgumentException e) {
-                warnings.accept("the node cannot read " + file + ", and starts without what it knew of its cluster: " + e.getMessage());
-                isSure = false;
+                warnings.accept("the node cannot read " + file + ", so it starts without what it knew of its cluster, and grants no lock"
+                        + " until its --max-term has passed: " + e.getMessage());
+                int longest = Math.clamp(maxTerm.toMillis(), LockCells.ASSUMED_TERM_MILLIS, Integer.MAX_VALUE);
+                found = new Contents(owner.cluster(), longest, 0, true, List.of());
             }
         }
         List<Listing> recalled = owner.isStated || !found.cluster.equals(owner.cluster()) ? List.of() : found.peers;
         Optional<IOException> failure = prepare(directory);
-        int termMillis = isSure && failure.isEmpty() ? found.termMillis : Math.max(found.termMillis, USUAL_TERM_MILLIS);
-        Contents kept = new Contents(owner.cluster(), termMillis, found.hasOwnLocks,
+        boolean isSure = !owner.isEphemeral && failure.isEmpty();
+        int termMillis = isSure ? found.termMillis : Math.max(found.termMillis, LockCells.ASSUMED_TERM_MILLIS);
+        Contents kept = new Contents(owner.cluster(), termMillis, found.sharedMillis, found.hasOwnLocks,
                 found.cluster.equals(owner.cluster()) ? found.peers : List.of());
-        StateFile state = new StateFile(file, kept, recalled, termMillis, clock, warnings);
+        Outlook outlook = !isSure ? Outlook.FORGETFUL : exists || owner.isStated ? Outlook.SURE : Outlook.FIRST;
+        StateFile state = new StateFile(file, kept, recalled, outlook, clock, warnings);
         failure.ifPresent(state::warnOnce);
         return state;
     }
@@ -185,7 +216,7 @@ public final class StateFile implements GrantedTerms {
     /// Returns when the peers are on the disk, or cannot be written.
     public synchronized void remember(List<Listing> peers) {
         if (!peers.equals(contents.peers)) {
-            write(new Contents(contents.cluster, contents.termMillis, contents.hasOwnLocks, List.copyOf(peers)));
+            write(new Contents(contents.cluster, contents.termMillis, contents.sharedMillis, contents.hasOwnLocks, List.copyOf(peers)));
         }
     }
 
@@ -204,8 +235,30 @@ public final class StateFile implements GrantedTerms {
         boolean hasWaitedOut = clock.getAsLong() - startNanos >= graceNanos;
         boolean keepsEarlier = !hasWaitedOut || hasGranted;
         hasGranted = true;
-        write(new Contents(contents.cluster, Math.max(keepsEarlier ? contents.termMillis : 0, termMillis),
+        write(new Contents(contents.cluster, Math.max(keepsEarlier ? contents.termMillis : 0, termMillis), contents.sharedMillis,
                 isOwn || (keepsEarlier && contents.hasOwnLocks), contents.peers));
+    }
+
+    /// Whether the node has found neither a file nor stated members. Its peers may still know that it has run before.
+    public boolean seemsNew() {
+        return outlook == Outlook.FIRST;
+    }
+
+    @Override
+    public synchronized boolean remembers() {
+        return outlook != Outlook.FORGETFUL && !hasFailed;
+    }
+
+    @Override
+    public synchronized int sharedMillis() {
+        return contents.sharedMillis;
+    }
+
+    @Override
+    public synchronized void share(int termMillis) {
+        if (termMillis > contents.sharedMillis) {
+            write(new Contents(contents.cluster, contents.termMillis, termMillis, contents.hasOwnLocks, contents.peers));
+        }
     }
 
     private void write(Contents next) {
@@ -225,8 +278,8 @@ public final class StateFile implements GrantedTerms {
     private synchronized void warnOnce(IOException cause) {
         if (!hasFailed) {
             hasFailed = true;
-            warnings.accept("the node cannot write " + file + " (" + cause + "), so a restart makes it forget its locks' terms, and its"
-                    + " cluster unless that is stated by --members; choose another --state-dir");
+            warnings.accept("the node cannot write " + file + " (" + cause + "), so it grants locks only for the usual term, and a restart"
+                    + " makes it forget its cluster unless that is stated by --members; choose another --state-dir");
         }
     }
 }

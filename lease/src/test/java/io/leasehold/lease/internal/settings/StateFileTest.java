@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,8 @@ final class StateFileTest {
             end
             """;
     private static final long USUAL_GRACE_NANOS = 5_500_000_000L;
+    private static final long ASSUMED_GRACE_NANOS = 7_638_888_888L;
+    private static final Duration MAX_TERM = Duration.ofSeconds(90);
 
     private final AtomicLong clock = new AtomicLong();
     private final List<String> warnings = new ArrayList<>();
@@ -33,7 +36,7 @@ final class StateFileTest {
     Path directory;
 
     private StateFile open(StateFile.Owner owner) {
-        return StateFile.open(directory, owner, clock::get, warnings::add);
+        return StateFile.open(directory, owner, MAX_TERM, clock::get, warnings::add);
     }
 
     private Path file() {
@@ -94,16 +97,29 @@ final class StateFileTest {
     }
 
     @Test
-    void aNodeThatCannotKnowWaitsTheUsualTerm() throws IOException {
-        assertThat(StateFile.open(null, OWNER, clock::get, warnings::add).graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
-        assertThat(open(new StateFile.Owner(1, "db2", 7471, "my shop", false, true)).graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+    void aSharedTermStaysOnRecord() throws IOException {
+        Files.writeString(file(), RECORDED);
+        open(OWNER).share(20_000);
+        open(OWNER).record(9000, true);
+        assertThat(Files.readString(file())).isEqualTo(RECORDED.replace("term 9000\n", "term 9000\nshared 20000\nown-locks\n"));
+        assertThat(open(OWNER).sharedMillis()).isEqualTo(20_000);
+    }
+
+    @Test
+    void aNodeThatCannotKnowWaitsOutWhatItMayHaveGranted() throws IOException {
+        assertThat(open(OWNER).remembers()).isTrue();
+        for (StateFile state : List.of(StateFile.open(null, OWNER, MAX_TERM, clock::get, warnings::add),
+                open(new StateFile.Owner(1, "db2", 7471, "my shop", false, true)))) {
+            assertThat(state.graceNanos()).isEqualTo(ASSUMED_GRACE_NANOS);
+            assertThat(state.remembers()).isFalse();
+        }
         assertThat(warnings).isEmpty();
         for (String bad : List.of("", RECORDED.replace("end\n", ""), RECORDED.replace("state 1", "state 2"),
                 RECORDED.replace("9000", "-1"), RECORDED.replace("peer 1", "peer 4000"))) {
             warnings.clear();
             Files.writeString(file(), bad);
             StateFile state = open(OWNER);
-            assertThat(state.graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+            assertThat(state.graceNanos()).isEqualTo(110_000_000_000L);
             assertThat(state.recalledPeers()).isEmpty();
             assertThat(warnings).singleElement().asString().contains(file().toString());
         }
@@ -112,10 +128,11 @@ final class StateFileTest {
     @Test
     void aNodeThatCannotWriteSaysSoOnce() throws IOException {
         Path blocked = Files.createFile(directory.resolve("plain")).resolve("state");
-        StateFile state = StateFile.open(blocked, OWNER, clock::get, warnings::add);
+        StateFile state = StateFile.open(blocked, OWNER, MAX_TERM, clock::get, warnings::add);
         state.remember(PEERS);
         state.record(4500, false);
-        assertThat(state.graceNanos()).isEqualTo(USUAL_GRACE_NANOS);
+        assertThat(state.graceNanos()).isEqualTo(ASSUMED_GRACE_NANOS);
+        assertThat(state.remembers()).isFalse();
         assertThat(warnings).singleElement().asString().contains(blocked.toString(), "--members", "--state-dir");
     }
 

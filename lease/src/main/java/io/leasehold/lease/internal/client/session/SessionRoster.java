@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.client.session;
 
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.internal.client.call.SharedTerms;
 import io.leasehold.lease.internal.client.control.ParallelQuery;
 import io.leasehold.lease.internal.client.control.QueriedNode;
 import io.leasehold.lease.internal.client.control.SessionState;
@@ -9,6 +10,8 @@ import io.leasehold.lease.internal.names.Listing;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.protocol.ControlMessage.ReadStanding;
 import io.leasehold.lease.internal.protocol.Feature;
+import io.leasehold.lease.internal.resident.ResidentCaller;
+import io.leasehold.lease.internal.resident.ResidentHolds;
 import io.leasehold.rdma.EndpointAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,12 +124,21 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
 
     @Override
     public void compare() {
+        beginComparison().run();
+    }
+
+    @Override
+    public Runnable beginComparison() {
         List<Integer> registrars = members().knownRegistrars();
         List<Integer> open = new ArrayList<>(registrars);
         open.removeIf(node -> !isConnected(node));
-        int missing = registrars.size() / 2 + 1;
-        BooleanSupplier[] asked = new BooleanSupplier[Math.min(missing, open.size())];
+        BooleanSupplier[] asked = new BooleanSupplier[Math.min(registrars.size() / 2 + 1, open.size())];
         Arrays.setAll(asked, i -> askWitness(open.get(i)));
+        return () -> finishComparison(registrars, open, asked);
+    }
+
+    private void finishComparison(List<Integer> registrars, List<Integer> open, BooleanSupplier[] asked) {
+        int missing = registrars.size() / 2 + 1;
         for (int i = 0; i < open.size() && missing > 0; i++) {
             missing -= (i < asked.length ? asked[i].getAsBoolean() : isWitness(open.get(i))) ? 1 : 0;
         }
@@ -196,6 +208,19 @@ record SessionRoster(SessionNodes origin, IntPredicate connected, ClusterBinding
     public void admitAll(boolean readmits, Consumer<String> notes) {
         refresh();
         new Admissions(binding, changes(), probe, readmits, notes).admitAll(this::seemsWell, reconnect);
+        if (!members().isDurable) {
+            sharedTerms().spread();
+        }
+    }
+
+    @Override
+    public int shareTerm(int termMillis) {
+        return sharedTerms().announce(termMillis);
+    }
+
+    private SharedTerms sharedTerms() {
+        return new SharedTerms(this, members()::numbers, node -> Optional.of(at(node)).filter(core -> core.offers(Feature.HOLDS))
+                .flatMap(core -> core.caller(ResidentHolds.TERMS)).map(ResidentCaller.class::cast));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.leasehold.lease.internal.node.holds;
 
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
@@ -63,7 +64,8 @@ public final class HoldDesk {
 
     /// Whether calls with this allocation are for a machine.
     public boolean serves(long allocation) {
-        return (allocation == ResidentHolds.OWN || allocation == ResidentHolds.OF_CLUSTER) && isOffered;
+        return (allocation == ResidentHolds.OWN || allocation == ResidentHolds.OF_CLUSTER || allocation == ResidentHolds.TERMS)
+                && isOffered;
     }
 
     /// Returns `null` if the control thread has to [ask the policy][#askPolicy] first, or to say that the session has ended.
@@ -72,6 +74,9 @@ public final class HoldDesk {
         HoldCaller caller = callers.get(session);
         if (caller == null) {
             return null;
+        }
+        if (allocation == ResidentHolds.TERMS) {
+            return CompletableFuture.completedFuture(share(request));
         }
         if (allocation == ResidentHolds.OWN && !caller.hasUsedOwnLocks) {
             caller.hasUsedOwnLocks = true;
@@ -83,6 +88,12 @@ public final class HoldDesk {
             host.controlThread.execute(() -> host.timerQueue.set(timer, time.nanos() + TICK_NANOS));
         }
         return response;
+    }
+
+    private byte[] share(ByteBuffer request) {
+        int known = time.share(request.remaining() == Integer.BYTES ? request.slice().getInt() : 0);
+        return ByteBuffer.allocate(2 * Integer.BYTES).putInt(known).putInt(host.terms.remembers() ? known : LockCells.USUAL_TERM_MILLIS)
+                .array();
     }
 
     private HoldScope scope(boolean isOfCluster) {
@@ -125,15 +136,15 @@ public final class HoldDesk {
     }
 
     /// Grants none of the cluster's locks while a holder may count on the node that kept them. Every member does so, since any may be next.
-    public synchronized void outwaitDiscardedLockNode() {
+    public synchronized void outwaitLockNode() {
         time.beginSuccession();
     }
 
     /// Stops serving the cluster's locks until the next [#setStanding], unless one is held or awaited. Returns whether it has.
     ///
-    /// The next node knows nothing of this one's last run, whose holders may count on their locks throughout the grace.
+    /// The next node may know nothing of the holders that this one is waiting out.
     public synchronized boolean tryRetire() {
-        boolean isIdle = !time.isInGrace() && ofCluster.machine.isIdle();
+        boolean isIdle = !time.isInGrace() && !time.isInSuccession() && ofCluster.machine.isIdle();
         if (isIdle) {
             ofCluster.setStanding(false, ofCluster.hasPeers());
         }

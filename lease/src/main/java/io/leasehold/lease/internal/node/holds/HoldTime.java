@@ -9,13 +9,15 @@ import java.util.function.LongSupplier;
 final class HoldTime {
     /// The longest that a silent client counts on its lease of a cell.
     static final int LEASED_TERM_MILLIS = 6000;
-    /// No node knows which terms a discarded one has granted. This covers leases and the default term, and the 250 ms in which clients
-    /// may still begin a hold there.
-    private static final long SUCCESSION_NANOS = (LEASED_TERM_MILLIS + 250) * 1_000_000L * 11 / 9;
     /// Each record waits for the disk, so records grow by this factor.
     private static final int RECORD_GROWTH = 4;
+    /// A shared term delays each later succession, so it is rounded less.
+    private static final int SHARED_STEP_MILLIS = 1000;
     /// The node looks at the clock far more often while it has claims.
     private static final long ABSENCE_NANOS = 500_000_000;
+    /// For so long after a discard, clients may still begin a hold at the discarded node.
+    private static final int LATE_MILLIS = LockCells.ASSUMED_TERM_MILLIS - LEASED_TERM_MILLIS;
+    private static final System.Logger LOG = System.getLogger(HoldTime.class.getName());
 
     private final LongSupplier clock;
     private final LongSupplier systemClock;
@@ -24,7 +26,8 @@ final class HoldTime {
     private final long graceEndNanos;
     private boolean isInGrace;
     private boolean isInSuccession;
-    private long successionEndNanos;
+    private long successionStartNanos;
+    private boolean hasWarned;
     private int recordedMillis;
     private boolean hasRecordedOwn;
     private long lookedNanos;
@@ -66,18 +69,49 @@ final class HoldTime {
 
     void beginSuccession() {
         isInSuccession = true;
-        successionEndNanos = nanos() + SUCCESSION_NANOS;
+        successionStartNanos = nanos();
+        recordSuccession();
+    }
+
+    private int successionMillis() {
+        return Math.max(LEASED_TERM_MILLIS, terms.sharedMillis()) + LATE_MILLIS;
+    }
+
+    /// A restart must not cut the wait short.
+    private void recordSuccession() {
+        recordedMillis = Math.max(recordedMillis, successionMillis());
+        terms.record(recordedMillis, hasRecordedOwn);
+    }
+
+    /// Takes note of a term that the lock node may grant, and returns the longest of those.
+    int share(int termMillis) {
+        int bounded = Math.min(termMillis, termMillisMax);
+        if (bounded > Math.max(LEASED_TERM_MILLIS, terms.sharedMillis())) {
+            terms.share(Math.min(Math.ceilDiv(bounded, SHARED_STEP_MILLIS) * SHARED_STEP_MILLIS, termMillisMax));
+            if (isInSuccession()) {
+                recordSuccession();
+            }
+        }
+        return Math.max(LEASED_TERM_MILLIS, terms.sharedMillis());
     }
 
     /// Whether a holder may still count on a lock of the cluster that a discarded node has granted.
     boolean isInSuccession() {
-        isInSuccession = isInSuccession && successionEndNanos - nanos() > 0;
+        isInSuccession = isInSuccession && nanos() - successionStartNanos < successionMillis() * 1_000_000L * 11 / 9;
         return isInSuccession;
     }
 
     int approve(int termMillis, boolean isOwn) {
-        int granted = Math.min(termMillis, termMillisMax);
+        int granted = Math.min(termMillis, terms.remembers() ? termMillisMax : LockCells.USUAL_TERM_MILLIS);
         record(granted, isOwn);
+        // That record may have failed.
+        granted = terms.remembers() ? granted : Math.min(granted, LockCells.USUAL_TERM_MILLIS);
+        if (granted < termMillis && !hasWarned) {
+            hasWarned = true;
+            LOG.log(System.Logger.Level.WARNING, "a client asks to hold locks for " + termMillis + " ms, and gets " + granted + " ms, "
+                    + (terms.remembers() ? "which is the node's --max-term"
+                    : "since the node has no lasting --state-dir from which its next run would learn to wait longer"));
+        }
         return granted;
     }
 

@@ -15,6 +15,8 @@ final class HoldTimeTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final List<Integer> recorded = new ArrayList<>();
+    private boolean remembers = true;
+    private int shared;
     private final HoldTime time = new HoldTime(
             NodeOptions.ofMemory(1 << 20).withTerms(Duration.ofSeconds(20), Duration.ofSeconds(10)).withClock(nanos::get), nanos::get,
             new GrantedTerms() {
@@ -32,7 +34,41 @@ final class HoldTimeTest {
                 public void record(int termMillis, boolean isOwn) {
                     recorded.add(termMillis);
                 }
+
+                @Override
+                public boolean remembers() {
+                    return remembers;
+                }
+
+                @Override
+                public int sharedMillis() {
+                    return shared;
+                }
+
+                @Override
+                public void share(int termMillis) {
+                    shared = termMillis;
+                }
             });
+
+    @Test
+    void aNodeThatCannotRememberGrantsOnlyTheUsualTerm() {
+        remembers = false;
+        assertThat(time.approve(15_000, true)).isEqualTo(4500);
+        assertThat(recorded).containsExactly(4500);
+    }
+
+    @Test
+    void aSuccessorWaitsOutTheSharedTerm_andRecordsThatForItsNextRun() {
+        time.beginSuccession();
+        assertThat(time.share(17_500)).isEqualTo(18_000);
+        assertThat(recorded).containsExactly(6250, 18_250);
+        nanos.set(22 * SECOND);
+        assertThat(time.isInSuccession()).isTrue();
+        nanos.set(23 * SECOND);
+        assertThat(time.isInSuccession()).isFalse();
+        assertThat(time.share(Integer.MAX_VALUE)).isEqualTo(20_000);
+    }
 
     @Test
     void aPauseOfTheNodeDoesNotCountAgainstItsClients() {

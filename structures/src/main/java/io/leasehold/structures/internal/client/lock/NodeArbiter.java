@@ -6,6 +6,7 @@ import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
+import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.holds.Arbiter;
@@ -30,23 +31,34 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Reaches one run of a volatile node about its own locks or its cluster's, through whichever session the client has there. Thread-safe.
 final class NodeArbiter implements Arbiter {
     /// A watch ends so long after its time if the node is silent.
     private static final Duration WATCH_SLACK = Duration.ofSeconds(3);
+    /// After so long a client tries again to tell all members of its term.
+    private static final long SHARING_NANOS = 10_000_000_000L;
+    private static final System.Logger LOG = System.getLogger(NodeArbiter.class.getName());
 
     final HoldClient client;
     private final int node;
     private final long epoch;
     private final AtomicBoolean isComparing = new AtomicBoolean();
+    private final LongSupplier clock;
     private volatile Way way;
+    private volatile @Nullable Shared shared;
     private volatile boolean hasSeenPeers;
 
     /// How the latest acquisition has come to the node.
     ///
     /// @param session of the cluster for the cluster's locks, and else of the node
     private record Way(Session session, InstantSource wallClock) {
+    }
+
+    /// The term that the successors of a lock node would wait out, and when they said so.
+    private record Shared(int termMillis, long askedNanos) {
     }
 
     private record Key(int node, boolean isOfCluster, int termMillis) {
@@ -59,6 +71,7 @@ final class NodeArbiter implements Arbiter {
         this.way = way;
         this.node = node;
         this.epoch = epoch;
+        clock = opener.pacing().clock();
         client = new HoldClient(this, opener.holdTermMillis(), opener.pacing());
     }
 
@@ -85,7 +98,7 @@ final class NodeArbiter implements Arbiter {
             Threads.upkeep("leasehold-lock-roster").start(this::compareRosters);
         }
         try {
-            return askOnce(request, deadline);
+            return askOnce(request instanceof HoldRequest.Acquire acquire ? withSharedTerm(acquire) : request, deadline);
         } catch (LeaseException e) {
             if (request instanceof HoldRequest.Acquire) {
                 // The acquisition tries again by itself, since it may have to turn to another node.
@@ -93,6 +106,27 @@ final class NodeArbiter implements Arbiter {
             }
             return Retry.after(e, deadline, NodeArbiter::retries, () -> askOnce(request, deadline));
         }
+    }
+
+    /// The node may be discarded, so the client counts on no longer a term than the other members know of.
+    private HoldRequest.Acquire withSharedTerm(HoldRequest.Acquire request) {
+        int wanted = request.termMillis();
+        if (wanted <= LockCells.USUAL_TERM_MILLIS || !way.session.isOfCluster()) {
+            return request;
+        }
+        Shared last = shared;
+        if (last == null || (last.termMillis < wanted && clock.getAsLong() - last.askedNanos >= SHARING_NANOS)) {
+            int termMillis = way.session.successor(Duration.ZERO).roster().shareTerm(wanted);
+            if (termMillis < wanted && last == null) {
+                LOG.log(System.Logger.Level.WARNING, "the client holds its cluster's locks for " + termMillis + " ms instead of " + wanted
+                        + " ms, since a member that may succeed node " + node + " would wait no longer: it is silent or of an earlier"
+                        + " release, or has a lower --max-term or no lasting --state-dir");
+            }
+            last = new Shared(termMillis, clock.getAsLong());
+            shared = last;
+        }
+        return new HoldRequest.Acquire(request.client(), request.ticket(), request.name(), request.permits(), last.termMillis,
+                request.waits());
     }
 
     /// A discarded node may go on renewing. The next renewal heeds what this learns, so that a silent registrar delays none.
