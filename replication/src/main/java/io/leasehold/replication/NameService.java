@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Serves one principal's [Request.Conduct] at the leader of the catalogue. It declines whatever is unusual, so that the client's own
@@ -41,7 +42,12 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
     /// @param isFull whether the principal may create no further structure
     CompletableFuture<Response> serve(Predicate<Operation.Create> isFull) {
         return switch (request.command().operation()) {
-            case Operation.Find(String name) -> pending.after(name, () -> find(name), slow);
+            case Operation.Find(String name) -> {
+                if (request.pass() == Request.Conduct.NO_PASS) {
+                    pending.voidPass(name);
+                }
+                yield pending.after(name, () -> find(name), slow);
+            }
             case Operation.CreateSpread(Operation.Create create, _) when groups.catalogue().find(create.spec().name()).isPresent() ->
                 find(create.spec().name()).thenApply(response -> response.answer() instanceof NodeAnswer.Briefing briefing
                         && briefing.listing().structure().isEmpty() ? Response.DECLINED : response);
@@ -105,8 +111,13 @@ record NameService(String principal, Request.Conduct request, ReplicaAccessPolic
     private CompletableFuture<Response> create(Spec spec) {
         Stream<Integer> nodes = groups.catalogue().layout().members().stream().filter(one -> one.isActive() || one.isLeaving())
                 .map(Layout.Member::node);
-        return pending.during(spec.name(), () -> forAll(nodes, node -> waits.attempt(() -> vet(node, spec)).orElse(false))
-                .thenCompose(isClear -> isClear ? proposer.propose(request.command(), null, 0) : declined()))
+        long term = proposer.term();
+        Supplier<CompletableFuture<Boolean>> check = () -> request.pass() == 0
+                ? forAll(nodes, node -> waits.attempt(() -> vet(node, spec)).orElse(false))
+                : CompletableFuture.completedFuture(pending.honours(spec.name(), request.pass(), term));
+        return pending.during(spec.name(), () -> check.get().thenCompose(isClear -> isClear && proposer.term() == term
+                ? proposer.propose(request.command(), null, 0) : CompletableFuture.completedFuture(
+                        new Response(0, new NodeAnswer.Value(pending.passOf(spec.name(), proposer.term(), members.random()))))))
                 .thenApplyAsync(this::announce, slow);
     }
 

@@ -2,19 +2,29 @@ package io.leasehold.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
+import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.testsupport.Tier;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Two clients create one name at once, with replicas and without.
 @Timeout(180)
@@ -30,16 +40,19 @@ final class RivalCreatorsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 3})
-    void bothGetOneMap_orTheReplicatedOneIsRefused(int size, @TempDir Path root) {
+    @CsvSource({"1, false", "3, false", "4, true"})
+    void bothGetOneMap_orTheReplicatedOneIsRefused(int size, boolean isOneDown, @TempDir Path root) {
         try (TestCluster cluster = TestCluster.durable(root, size).startAll()) {
             cluster.awaitFormed();
+            if (isOneDown) {
+                cluster.stop(size - 1);
+            }
             Leasehold careful = cluster.connect();
             Leasehold plain = cluster.connect();
             for (int round = 0; round < Tier.of(40, 400); round++) {
                 String name = "m" + round;
                 CompletableFuture<Optional<RemoteHashMap<Integer, String>>> rival =
-                        CompletableFuture.supplyAsync(() -> tryReplicated(careful, name, size), Thread::startVirtualThread);
+                        CompletableFuture.supplyAsync(() -> tryReplicated(careful, name, 1), Thread::startVirtualThread);
                 try (RemoteHashMap<Integer, String> map = plain.map(name, Codec.INT, Codec.UTF_8).open()) {
                     map.put(1, "one");
                     rival.join().ifPresent(other -> {
@@ -49,6 +62,28 @@ final class RivalCreatorsTest {
                 }
                 plain.destroyMap(name);
             }
+        }
+    }
+
+    @Test
+    void aCreatorThatHasLookedTooEarlyHasToLookAgain(@TempDir Path root) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {
+            Leasehold client = cluster.connect();
+            client.counter("n").replicas(1).open().close();
+            ClusterClient raw = Replicas.raw(client.session());
+            Spec spec = raw.onCatalogue(new Operation.Find("n"), raw.begin("test")).structure().orElseThrow().spec();
+            client.destroyCounter("n");
+            Command create = Command.repeatable(0, new Operation.CreateSpread(new Operation.Create(spec, 1, List.of(), 1), false));
+            LongFunction<NodeAnswer> creating =
+                    pass -> raw.ask(0, new Request.Conduct(create, false, false, "", pass), raw.begin("test")).response().answer();
+            long early = ((NodeAnswer.Value) creating.apply(Request.Conduct.NO_PASS)).value();
+
+            client.counter("n").open().set(7);
+
+            long late = ((NodeAnswer.Value) creating.apply(early)).value();
+            assertThat(late).isNotEqualTo(early);
+            client.destroyCounter("n");
+            assertThat(creating.apply(late)).isInstanceOf(NodeAnswer.Briefing.class);
         }
     }
 }

@@ -130,7 +130,12 @@ public final class ArenaBuilder {
             ArenaSessions nodes = new ArenaSessions(home.session(), settings.timeout(), opener.pacing());
             Store<?> store = name == null ? new TemporaryStore(nodes)
                     : isReplicated ? ReplicatedStore.open(nodes, opener, name, settings)
-                    : NamedStore.open(nodes, name, opener.pacing().random());
+                    : openUnreplicated(nodes, name);
+            if (store == null) {
+                undo = () -> { };
+                frames.close();
+                return open();
+            }
             undo = () -> {
                 frames.close();
                 store.close();
@@ -145,5 +150,10 @@ public final class ArenaBuilder {
             undo.run();
             throw e;
         }
+    }
+
+    /// Returns `null` if another client has created the arena with replicas meanwhile.
+    private @Nullable NamedStore openUnreplicated(ArenaSessions nodes, String arena) {
+        return NamedStore.open(nodes, arena, opener.pacing().random(), () -> ReplicatedStore.isRival(opener, arena, settings.timeout()));
     }
 }

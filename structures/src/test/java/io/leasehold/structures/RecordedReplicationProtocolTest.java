@@ -126,6 +126,7 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
         Command count = Command.repeatable(3, new Operation.Count());
         String command = "00".repeat(32) + "00000003" + "12";
         Map.<Request.Body, String>of(new Request.Conduct(count, true, false, "t"), "20" + command + "01" + "00" + "0000000174",
+                new Request.Conduct(count, true, false, "t", 3), "20" + command + "01" + "00" + "0000000174" + "0000000000000003",
                 new Request.Vet(SPEC), "21" + hex(SPEC::encode),
                 new Request.Errand(1, new Operation.Drop()), "22" + "00000001" + "10",
                 new Request.Fetch(1, List.of(BYTES)), "23" + "00000001" + "00000001" + "000000020102",

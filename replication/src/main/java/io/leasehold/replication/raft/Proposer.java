@@ -140,6 +140,11 @@ public final class Proposer {
         return role.isLeader() && !isClosed;
     }
 
+    /// The term of Raft that this node is in.
+    public long term() {
+        return role.getCurrentTerm();
+    }
+
     /// The response of a node that cannot serve the group now.
     public Response redirect() {
         return new Response(0, new NodeAnswer.NotLeader(Names.node(role.getLeaderId())));

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -58,8 +59,15 @@ public final class NamedStore implements Store<Store.Leasable> {
     }
 
     /// Becomes the owner of the arena `name`, and creates it if there is none.
-    public static NamedStore open(ArenaSessions nodes, String name, RandomGenerator random) {
+    ///
+    /// @param hasRival asked after a creation, which it takes back
+    /// @return `null` if it has a rival
+    public static @Nullable NamedStore open(ArenaSessions nodes, String name, RandomGenerator random, BooleanSupplier hasRival) {
         NamedMemory header = nodes.retry(() -> nodes.all().openOrCreate(name, Ownership.HEADER_BYTES));
+        if (header.created() && hasRival.getAsBoolean()) {
+            nodes.all().freeNamed(name);
+            return null;
+        }
         NamedStore store = new NamedStore(nodes, name, header, random);
         try {
             store.ownership.take(store::lookAhead);

@@ -90,6 +90,12 @@ public final class ReplicatedStore implements Store<Store.Memory>, Transfers<Sto
                 .flatMap(found -> ObjectKind.ARENA.recognise(found.spec())).isPresent();
     }
 
+    /// Whether `name` is a replicated arena, for a client that has just created an unreplicated one.
+    public static boolean isRival(Opener opener, String name, TimeLimit timeout) {
+        return opener.replication(timeout).flatMap(catalogue -> catalogue.findRival(name))
+                .flatMap(found -> ObjectKind.ARENA.recognise(found.spec())).isPresent();
+    }
+
     private static boolean isUnreplicated(Opener opener, String name, TimeLimit timeout) {
         try {
             return Opener.has(opener.home(AccessPolicy.Kind.NAMED, name, timeout).session().successor(Duration.ZERO),

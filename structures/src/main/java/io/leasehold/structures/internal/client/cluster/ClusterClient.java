@@ -239,18 +239,24 @@ public final class ClusterClient {
     /// Has the leader create or destroy a structure as [Request.Conduct] says. The client must be [in touch][#isInTouch].
     ///
     /// @param checks those of the leader, for a change that is in doubt when a leader declines it
-    /// @return a `Briefing` or a `Listing`; empty if it has had no effect, and the caller has to take the single steps
+    /// @return a `Briefing` or a `Listing`; the `Value` of a pass, if it has had no effect; empty if it has had none, and the caller has to
+    ///         take the single steps
     public Optional<NodeAnswer> conduct(Operation.OnCatalogue change, Function<Command, Request.Conduct> request, Runnable checks,
             RetryDeadline deadline) {
         Layout before = peers.layout();
         LeaderSearch search = search(CATALOGUE, true, deadline).tentative();
         Response response = onLane(deadline, lane -> {
             Response first = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, change, command -> () -> request.apply(command));
-            if (search.isInDoubt() && change instanceof Operation.CreateSpread && first.answer() instanceof NodeAnswer.Briefing) {
-                // A leader that finds the name logs nothing on the lane, so a late attempt could create it again once it is destroyed.
+            boolean isPass = first.answer() instanceof NodeAnswer.Value;
+            if (search.isInDoubt() && change instanceof Operation.CreateSpread(Operation.Create create, _)
+                    && (isPass || first.answer() instanceof NodeAnswer.Briefing)) {
+                // A leader that finds the name, or gives a pass, logs nothing on the lane, so a late attempt could still create it.
                 lane.sequence++;
-                Response fence = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, new Operation.Find(""), ClusterClient::proposing);
-                NodeAnswer.Listing _ = expect(fence.answer(), NodeAnswer.Listing.class, deadline);
+                Operation find = new Operation.Find(isPass ? create.spec().name() : "");
+                Response fence = runOnce(lane, search, LogPosition.NONE, Place.CATALOGUE, find, ClusterClient::proposing);
+                if (expect(fence.answer(), NodeAnswer.Listing.class, deadline).structure().isPresent()) {
+                    return fence;
+                }
             }
             if (!first.isDeclined() || !search.isInDoubt()) {
                 return first;
@@ -271,6 +277,9 @@ public final class ClusterClient {
         }
         if (response.answer() instanceof NodeAnswer.Briefing briefing) {
             return Optional.of(learn(briefing, before));
+        }
+        if (response.answer() instanceof NodeAnswer.Value pass) {
+            return Optional.of(pass);
         }
         NodeAnswer.Listing listing = expect(response.answer(), NodeAnswer.Listing.class, deadline);
         peers.confirm(listing.layout(), before);
@@ -396,6 +405,18 @@ public final class ClusterClient {
     /// Sends a request that changes nothing to the leader of `group`.
     public Reply ask(int group, Request.Body body, RetryDeadline deadline) {
         return askSince(LogPosition.NONE, group, body, deadline);
+    }
+
+    /// As [#ask], for the catalogue. A client that knows no leader asks several members at once, so the request must bear arriving late.
+    public Reply askCatalogue(Request.Body body, RetryDeadline deadline) {
+        List<Integer> members = contact(CATALOGUE).leader >= 0 ? List.of() : peers.holders(CATALOGUE).stream().limit(ASKED_MAX).toList();
+        Duration limit = Duration.ofNanos(Math.clamp(deadline.remainingNanos() / TENTATIVE_PART, 1, ATTEMPT_NANOS));
+        // The search finds the cause of any other response.
+        Optional<Reply> quick = members.size() < 2 ? Optional.empty()
+                : peers.askAll(members, new Request(peers.cluster(), CATALOGUE, body), limit)
+                        .filter(reply -> reply.response.answer() instanceof NodeAnswer.Data || reply.response.isDeclined());
+        quick.ifPresent(reply -> note(CATALOGUE, reply.node, reply.response.timeMicros()));
+        return quick.orElseGet(() -> ask(CATALOGUE, body, deadline));
     }
 
     /// As [#ask], on the condition of [#runSince].

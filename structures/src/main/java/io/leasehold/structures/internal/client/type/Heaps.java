@@ -137,11 +137,31 @@ public record Heaps(Opener opener, @Nullable RemoteHeap found) {
 
     /// As [#onHeap], for a handle whose structure is gone. A replicated one that has taken the name would hide the new one from all others.
     public <T> T onHeapAgain(Description wanted, TimeLimit timeout, Use<?, ?> use, Function<RemoteHeap, T> step) {
-        if (opener.replication(timeout).flatMap(catalogue -> catalogue.find(wanted.name())).isPresent()) {
-            throw NoSuchNameException.of("'" + wanted.name() + "' is gone, and its name is that of a replicated structure now; open that"
-                    + " without recreateIfLost", null);
+        String name = wanted.name();
+        if (opener.replication(timeout).flatMap(catalogue -> catalogue.find(name)).isEmpty()) {
+            Optional<T> opened = onHeap(wanted, timeout, use,
+                    heap -> givesWay(name, heap, timeout) ? Optional.empty() : Optional.of(step.apply(heap)));
+            if (opened.isPresent()) {
+                return opened.get();
+            }
         }
-        return onHeap(wanted, timeout, use, step);
+        throw NoSuchNameException.of("'" + name + "' is gone, and its name is that of a replicated structure now; open that"
+                + " without recreateIfLost", null);
+    }
+
+    /// A rival that creates a replicated structure may have looked for the heap too early.
+    private boolean givesWay(String name, RemoteHeap heap, TimeLimit timeout) {
+        if (opener.replication(timeout).flatMap(catalogue -> catalogue.findRival(name)).isEmpty()) {
+            return false;
+        }
+        try {
+            if (heap.created()) {
+                opener.destroying(name, timeout, now -> now.destroyHeap(name, _ -> { }));
+            }
+        } catch (LeaseException _) {
+            // The replicated structure hides the empty one.
+        }
+        return true;
     }
 
     private RemoteHeap openHeap(Session now, Description wanted, long rootBytes) {

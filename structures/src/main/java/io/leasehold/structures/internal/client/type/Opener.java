@@ -205,7 +205,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
         RemoteHeap heap = heaps.found();
         boolean isKept = false;
         try {
-            isKept = (heap != null && !heap.created()) || catalogue.find(wanted.name(), settings).isEmpty();
+            isKept = (heap != null && !heap.created()) || catalogue.findRival(wanted.name(), settings).isEmpty();
         } finally {
             if (!isKept) {
                 opened.close();

@@ -73,8 +73,23 @@ public final class Replication {
         return Spec.isName(name) ? find(name, settings, timeout.start(pacing, "looking '" + name + "' up")) : Optional.empty();
     }
 
+    /// As [#find(String)], for a client that has just created an unreplicated structure of the name. If there is no
+    /// replicated one, all that are creating one will learn of the client's.
+    public Optional<Structure> findRival(String name) {
+        return findRival(name, HandleSettings.DEFAULT.throughLog());
+    }
+
+    Optional<Structure> findRival(String name, HandleSettings settings) {
+        return !Spec.isName(name) ? Optional.empty()
+                : find(name, settings, Request.Conduct.NO_PASS, timeout.start(pacing, "looking '" + name + "' up"));
+    }
+
     private Optional<Structure> find(String name, HandleSettings settings, RetryDeadline deadline) {
-        Request.Conduct lookup = request(Command.repeatable(0, new Operation.Find(name)), settings);
+        return find(name, settings, 0, deadline);
+    }
+
+    private Optional<Structure> find(String name, HandleSettings settings, long pass, RetryDeadline deadline) {
+        Request.Conduct lookup = request(Command.repeatable(0, new Operation.Find(name)), settings, pass);
         if (client == null) {
             ClusterClient shared = acquaintance.client(timeout);
             Optional<NodeAnswer.Briefing> quick = shared.tryLookUp(lookup, deadline);
@@ -86,8 +101,8 @@ public final class Replication {
         return take(name, client().lookUp(lookup, deadline));
     }
 
-    private static Request.Conduct request(Command command, HandleSettings settings) {
-        return new Request.Conduct(command, settings.isOneSided(), settings.readsSettings(), "");
+    private static Request.Conduct request(Command command, HandleSettings settings, long pass) {
+        return new Request.Conduct(command, settings.isOneSided(), settings.readsSettings(), "", pass);
     }
 
     private Optional<Structure> take(String name, NodeAnswer.Briefing briefing) {
@@ -136,23 +151,41 @@ public final class Replication {
         Optional<Structure> found = acquaintance.lastSeen(spec.name()).isPresent() || inTouch().isEmpty()
                 ? find(spec.name(), settings, deadline) : Optional.empty();
         return found.or(() -> createAtLeader(spec, settings, deadline)).or(() -> find(spec.name(), settings, deadline))
-                .or(() -> createInSteps(spec, settings, deadline));
+                // The first request has not waited for a leader, and the lookup has.
+                .or(() -> createAtLeader(spec, settings, deadline)).or(() -> createInSteps(spec, settings, deadline));
     }
 
     /// Is empty if it has had no effect.
     private Optional<Structure> createAtLeader(Spec spec, HandleSettings settings, RetryDeadline deadline) {
-        // The leader looks for an unreplicated structure of the name only at the members.
-        ClusterClient asker = inTouch().filter(known -> known.peers().areAllMembers()).orElse(null);
+        ClusterClient asker = inTouch().orElse(null);
         if (asker == null) {
             return Optional.empty();
         }
-        Operation.CreateSpread create = new Operation.CreateSpread(creation(spec, settings, settings.nodes()), !settings.nodes().isEmpty());
-        return asker.conduct(create, command -> request(command, settings), () -> requireCreatable(asker, spec), deadline)
-                .flatMap(answer -> {
-                    client = asker;
-                    return answer instanceof NodeAnswer.Briefing briefing ? take(spec.name(), briefing)
-                            : announce((NodeAnswer.Listing) answer, deadline);
-                });
+        // The leader looks for an unreplicated structure of the name only at the members.
+        Optional<NodeAnswer> response = conduct(asker, creation(spec, settings, settings.nodes()), settings,
+                asker.peers().areAllMembers() ? 0 : Request.Conduct.NO_PASS, deadline);
+        while (response.orElse(null) instanceof NodeAnswer.Value(long pass)) {
+            if (deadline.isOver()) {
+                throw deadline.unavailable("other clients keep creating it without replicas", null);
+            }
+            requireCreatable(asker, spec);
+            response = conduct(asker, creation(spec, settings, candidates(asker, settings)), settings, pass, deadline);
+        }
+        return response.flatMap(answer -> {
+            client = asker;
+            return answer instanceof NodeAnswer.Briefing briefing ? take(spec.name(), briefing)
+                    : announce((NodeAnswer.Listing) answer, deadline);
+        });
+    }
+
+    private Optional<NodeAnswer> conduct(ClusterClient asker, Operation.Create create, HandleSettings settings, long pass,
+            RetryDeadline deadline) {
+        return asker.conduct(new Operation.CreateSpread(create, !settings.nodes().isEmpty()), command -> request(command, settings, pass),
+                () -> requireCreatable(asker, create.spec()), deadline);
+    }
+
+    private static List<Integer> candidates(ClusterClient asker, HandleSettings settings) {
+        return settings.nodes().isEmpty() ? responding(asker.peers(), settings.replicas()) : settings.nodes();
     }
 
     private static Operation.Create creation(Spec spec, HandleSettings settings, List<Integer> candidates) {
@@ -160,14 +193,13 @@ public final class Replication {
     }
 
     private void requireCreatable(ClusterClient asker, Spec spec) {
-        requireNoVolatile(spec.name(), spec.kind());
+        spec.rivals().forEach(this::requireNoVolatile);
         requireType(asker.peers(), spec);
     }
 
     private Optional<Structure> createInSteps(Spec spec, HandleSettings settings, RetryDeadline deadline) {
         requireCreatable(client(), spec);
-        List<Integer> candidates = settings.nodes().isEmpty() ? responding(client().peers(), settings.replicas()) : settings.nodes();
-        return announce(create(creation(spec, settings, candidates), !settings.nodes().isEmpty(), deadline), deadline);
+        return announce(create(creation(spec, settings, candidates(client(), settings)), !settings.nodes().isEmpty(), deadline), deadline);
     }
 
     private Optional<Structure> announce(NodeAnswer.Listing created, RetryDeadline deadline) {
@@ -215,12 +247,11 @@ public final class Replication {
     }
 
     /// A replicated structure would hide an unreplicated one from all later clients. One on a node that is down cannot be found.
-    private void requireNoVolatile(String name, Spec.Kind kind) {
+    private void requireNoVolatile(AccessPolicy.Target rival) {
         for (Session names : new LinkedHashSet<>(List.of(session, session.cluster()))) {
             try {
-                Preconditions.checkArgument(!Opener.has(names.successor(Duration.ZERO),
-                        kind == Spec.Kind.MEMORY ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, name),
-                        "'%s' exists without replicas; destroy it first, or choose another name", name);
+                Preconditions.checkArgument(!Opener.has(names.successor(Duration.ZERO), rival.kind(), rival.name()),
+                        "'%s' exists without replicas; destroy it first, or choose another name", rival.name());
             } catch (LeaseException _) {
                 // A replicated structure needs only a majority.
             }

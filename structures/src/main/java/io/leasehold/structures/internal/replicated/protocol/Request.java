@@ -128,7 +128,16 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     /// @param trustsClocks as for a [Query]
     /// @param wantsSettings whether to ask the structure's group for its settings
     /// @param type the [Spec#libraryType] of what a `Destroy` may destroy
-    public record Conduct(Command command, boolean trustsClocks, boolean wantsSettings, String type) implements Body {
+    /// @param pass of a `CreateSpread`: 0 has the leader look for an unreplicated structure of the name. A leader that cannot rule one out
+    ///        answers with the `Value` of a pass. The client then looks itself, and repeats the request with that. A `Find` with
+    ///        [#NO_PASS] voids the name's pass.
+    public record Conduct(Command command, boolean trustsClocks, boolean wantsSettings, String type, long pass) implements Body {
+        /// No leader gives it, so a `CreateSpread` with it asks for a pass.
+        public static final long NO_PASS = -1;
+
+        public Conduct(Command command, boolean trustsClocks, boolean wantsSettings, String type) {
+            this(command, trustsClocks, wantsSettings, type, 0);
+        }
     }
 
     /// Asks a node, for a member, whether it can hold a new structure and has no unreplicated one of that name: `Value`, 1 if so.
@@ -196,7 +205,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 20 -> new HeapRoom();
             case 21 -> new Shortage(in.bool(), in.i32());
             case 24 -> new MemoryShares();
-            case 32 -> new Conduct(Command.decode(in), in.bool(), in.bool(), in.text());
+            case 32 -> new Conduct(Command.decode(in), in.bool(), in.bool(), in.text(), in.hasMore() ? in.i64() : 0);
             case 33 -> new Vet(Spec.decode(in));
             case 34 -> new Errand(in.i32(), Operation.decode(in));
             case 35 -> new Fetch(in.i32(), in.list(Decoder::bytes));
@@ -234,6 +243,9 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Conduct conduct -> {
                 conduct.command.encode(out.u8(32));
                 out.bool(conduct.trustsClocks).bool(conduct.wantsSettings).text(conduct.type);
+                if (conduct.pass != 0) {
+                    out.i64(conduct.pass);
+                }
             }
             case Vet vet -> vet.spec.encode(out.u8(33));
             case Errand errand -> errand.operation.encode(out.u8(34).i32(errand.slot));

@@ -147,4 +147,10 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     public static AccessPolicy.Target target(Kind kind, String name) {
         return new AccessPolicy.Target(kind == Kind.MEMORY ? AccessPolicy.Kind.NAMED : AccessPolicy.Kind.HEAP, name);
     }
+
+    /// The unreplicated data that it would hide. An unreplicated arena is named memory.
+    public List<AccessPolicy.Target> rivals() {
+        return libraryType().equals("leasehold/arena/1")
+                ? List.of(target(), new AccessPolicy.Target(AccessPolicy.Kind.NAMED, name)) : List.of(target());
+    }
 }
