@@ -8,6 +8,8 @@ import com.google.common.base.Stopwatch;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeSettings;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.Link;
 import io.leasehold.replication.raft.Timeouts;
 import io.leasehold.rig.Replicas;
@@ -29,6 +31,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -182,6 +187,41 @@ final class ReplicatedCostsTest {
                 lock.unlock();
             }
         }).roundTrips()).isEqualTo(2);
+    }
+
+    @Test
+    void theFirstLockOfAClientTakesOneToo() throws Exception {
+        AtomicReference<RemoteLock> first = new AtomicReference<>();
+        assertTakesOne("tryLock", () -> {
+            Leasehold fresh = cluster.client(steps.list());
+            // It connects to the leader, and learns nothing of locks.
+            map(fresh, "warm", 3).close();
+            first.set(fresh.lock(newName()));
+        }, () -> assertThat(first.get().tryLock()).isTrue());
+    }
+
+    @Test
+    void aHandOverTakesOneMessage() throws Exception {
+        try (ExecutorService holder = Executors.newSingleThreadExecutor(); ExecutorService waiter = Executors.newSingleThreadExecutor()) {
+            AtomicReference<RemoteLock> held = new AtomicReference<>();
+            AtomicReference<Future<?>> next = new AtomicReference<>();
+            assertTakesOne("from the release to the next hold", () -> {
+                String name = newName();
+                held.set(near.lock(name));
+                assertThat(holder.submit(() -> held.get().tryLock()).get()).isTrue();
+                long claims = claims();
+                next.set(waiter.submit(far.lock(name)::lock));
+                Await.until(TestCluster.LONG, "the waiter is in line", () -> claims() > claims);
+            }, () -> {
+                holder.submit(held.get()::unlock).get();
+                next.get().get();
+            });
+        }
+    }
+
+    private static long claims() {
+        return cluster.node(Replicas.leader(near, 0)).embedded().limits().stream().filter(usage -> usage.limit() == Limit.LOCKS)
+                .mapToLong(LimitUsage::used).sum();
     }
 
     @Test

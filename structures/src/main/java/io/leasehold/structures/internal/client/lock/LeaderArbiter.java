@@ -69,7 +69,8 @@ final class LeaderArbiter implements Arbiter {
     @Override
     public HoldResponse ask(HoldRequest request, RetryDeadline deadline) {
         ClusterClient client = clients.get();
-        ClusterClient.Reply reply = client.ask(GROUP, body(request), deadline);
+        ClusterClient.Reply reply = request instanceof HoldRequest.Acquire ? client.askCatalogue(body(request), deadline)
+                : client.ask(GROUP, body(request), deadline);
         isServed = !reply.response().isDeclined();
         if (reply.response().isDeclined()) {
             declinedNanos = OptionalLong.of(clock.getAsLong());

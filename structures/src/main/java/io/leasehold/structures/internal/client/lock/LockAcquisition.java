@@ -47,11 +47,10 @@ public final class LockAcquisition {
 
     private Optional<Hold> step(Duration timeout) {
         if (!earlier.isUnreplicated() && locks.mayTakeClaims()) {
-            if (!locks.areReplicated(deadlines.get())) {
-                earlier.noteUnreplicated();
-            } else if (claim.attempt(timeout, deadlines.get())) {
+            if (claim.attempt(timeout, deadlines.get())) {
                 return Optional.of(claim);
-            } else if (locks.mayTakeClaims()) {
+            }
+            if (locks.mayTakeClaims()) {
                 return Optional.empty();
             }
         }

@@ -77,11 +77,6 @@ public final class EarlierAcquisition {
         return last == Finding.UNREPLICATED;
     }
 
-    /// Spares the next attempt a probe that the caller has just made.
-    public void noteUnreplicated() {
-        last = Finding.UNREPLICATED;
-    }
-
     /// The cluster may be another from now on.
     public void forget() {
         last = Finding.NOTHING;
