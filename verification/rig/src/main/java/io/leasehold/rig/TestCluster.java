@@ -385,7 +385,13 @@ public final class TestCluster implements Closeable {
     /// Waits until [#all] are active members.
     public void awaitFormed() {
         awaitMembers("the cluster has formed",
-                list -> list.size() == size && list.stream().allMatch(member -> member.state() == Members.State.ACTIVE));
+                list -> list.size() == size && list.stream().allMatch(one -> one.state() == Members.State.ACTIVE && hasJoined(one)));
+    }
+
+    /// A founder is active before it has stated its address. Until then the catalogue has a route of the first leader in its place, which
+    /// others would take, and which a partition of that leader breaks.
+    private boolean hasJoined(Members.Member member) {
+        return network == null || member.address().equals(network.route(member.node(), member.node()).address());
     }
 
     /// Closes the clients and then kills the nodes, even if a client fails.
