@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
+import com.google.common.base.Stopwatch;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.StructureInfo;
+import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.testkit.Await;
 import io.leasehold.tools.dump.DirectorySource;
 import io.leasehold.tools.dump.Dumper;
@@ -19,6 +21,7 @@ import io.leasehold.tools.types.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +76,18 @@ final class ReleasedFilesTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    void aHoldInTheDataDirectoryIsWaitedOut(Release release) throws Exception {
+        unpack(Recorder.directoryOf(release.name()), directory.resolve("data"));
+        Stopwatch sinceStart = Stopwatch.createStarted();
+        // An embedded node has no grace, so only the hold itself keeps the lock.
+        try (Leasehold client = startNode()) {
+            new AddedData(client, 1).acquire("kept").unlock();
+            assertThat(sinceStart.elapsed()).isGreaterThan(Duration.ofMillis(LockRequest.TERM_MILLIS * 11L / 9));
+        }
+    }
+
     private void restore(String fixture, Leasehold client) throws IOException {
         Path file = directory.resolve("dump");
         try (var in = new GZIPInputStream(Files.newInputStream(Recorder.dumpOf(fixture)))) {
@@ -99,7 +114,11 @@ final class ReleasedFilesTest {
             DurableClient.awaitInSync(client, 1);
             restore(release.name(), client);
             assertHolds(client, ROUNDS).assertObjectHolds(ROUNDS);
-            assertHoldsAdded(client, ROUNDS);
+            AddedData added = assertHoldsAdded(client, ROUNDS);
+            for (String lock : List.of("passed", "kept")) {
+                assertThat(client.counter("token of " + lock).replicas(1).mustExist().open().get()).isPositive();
+                added.acquire(lock).unlock();
+            }
             DurableClient.assertArenaHolds(client);
             new VolatileData(client, DurableClient.list(nodes.endpoints())).assertHolds();
             if (release.isAtLeast(Release.V0_4_0)) {
