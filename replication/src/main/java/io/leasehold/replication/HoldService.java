@@ -41,7 +41,7 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
         if (!table.isReplicated()) {
             return CompletableFuture.completedFuture(Response.DECLINED);
         }
-        return table.takesClaims() ? serve(request) : CompletableFuture.supplyAsync(host::areAllCurrent, slow)
+        return table.takesClaims() ? serve(request) : CompletableFuture.supplyAsync(host.revisions()::areAllCurrent, slow)
                 .applyToEither(proposer.await(() -> false, REVISIONS_WAIT), areAll -> areAll && proposer.isUpgraded())
                 .thenComposeAsync(mayLog -> mayLog ? serve(request) : CompletableFuture.completedFuture(Response.DECLINED), slow);
     }
@@ -104,7 +104,7 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
     }
 
     private Duration grace() {
-        return host.lockGrace(table.longestTermMillis());
+        return host.grace().left(table.longestTermMillis());
     }
 
     private CompletableFuture<Response> acquire(HoldRequest.Acquire asked) {
@@ -150,7 +150,8 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(refusal.get());
         }
-        return table.areLinesOpen() ? park(asked, wait) : proposer.propose(new LockChange.Open())
+        // Until this term has an entry, the lines are open as an earlier leader has left them.
+        return proposer.areTokensSettled() && table.areLinesOpen() ? park(asked, wait) : proposer.propose(new LockChange.Open())
                 .thenCompose(opened -> opened.isRedirection() ? CompletableFuture.completedFuture(opened) : park(asked, wait));
     }
 

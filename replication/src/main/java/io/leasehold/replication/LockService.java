@@ -22,9 +22,8 @@ import java.util.concurrent.Executor;
 
 /// Serves one principal's request about locks at the leader of the catalogue.
 ///
-/// @param grace how much longer the node grants no lock. It may have been restored from a backup that lacks a hold which still lasts.
 /// @param slow runs what would hold up the connection's thread
-record LockService(String principal, ReplicaAccessPolicy guard, Proposer proposer, CatalogueState catalogue, Duration grace,
+record LockService(String principal, ReplicaAccessPolicy guard, Proposer proposer, CatalogueState catalogue, RestartGrace restart,
         TokenFloor tokens, Executor slow) {
     private static final int NAMES_MAX = 256;
     /// A client can wait this long for a leader without timing out. During a longer grace period, the node reports the lock as taken.
@@ -34,10 +33,11 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
 
     CompletableFuture<Response> serve(LockRequest request) {
         LockTable table = catalogue.locks();
-        if (catalogue.layout().cluster() == 0 || !(table.isReplicated() || request instanceof LockRequest.Replicate)) {
+        if (!(table.isReplicated() || request instanceof LockRequest.Replicate)) {
             // Clients ask only after a probe, so this replica is behind. Otherwise the entry would stop any member of 0.2.0.
             return CompletableFuture.completedFuture(proposer.redirect());
         }
+        Duration grace = restart.left(table.longestTermMillis());
         return switch (request) {
             case LockRequest.Acquire(String name, _) when grace.isPositive() -> {
                 guard.check(principal, target(name), true);
@@ -59,7 +59,11 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
                 guard.check(principal, target(name), false);
                 yield await(name, Duration.ofMillis(millis));
             }
-            case LockRequest.OnHolds _ -> CompletableFuture.completedFuture(Response.DECLINED);
+            case LockRequest.OnHolds _, LockRequest.Revise _ -> CompletableFuture.completedFuture(Response.DECLINED);
+            case LockRequest.Vouch _ -> {
+                guard.check(principal, ReplicaAccessPolicy.RAFT, true);
+                yield CompletableFuture.completedFuture(grace.isPositive() ? Response.DECLINED : RestartGrace.vouch(proposer));
+            }
             case LockRequest.Names(String from, int most) -> CompletableFuture.supplyAsync(() -> names(from, most), slow);
             case LockRequest.Holder(String name) -> {
                 // At a node that does not authenticate, knowing a principal is enough to act as it.
@@ -72,6 +76,10 @@ record LockService(String principal, ReplicaAccessPolicy guard, Proposer propose
 
     private CompletableFuture<Response> acquire(String name, UUID holder) {
         guard.check(principal, target(name), true);
+        if (restart.hasRestarted() && catalogue.locks().wouldRepeat(name, holder, proposer.areTokensSettled())) {
+            // Members of 0.5.0 could not give the hold a new token, so it has to expire.
+            return CompletableFuture.completedFuture(new Response(0, catalogue.locks().answer(name, false)));
+        }
         return tokens.refusal(proposer).map(CompletableFuture::completedFuture).orElseGet(() -> proposer.propose(
                 new LockChange.Grant(name, holder, principal, guard.quota(principal).leases(), proposer.timeouts().lockMillis())));
     }

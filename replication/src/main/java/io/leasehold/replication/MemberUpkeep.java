@@ -3,11 +3,13 @@ package io.leasehold.replication;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
+import io.leasehold.replication.disk.DirectoryIdentity;
 import io.leasehold.replication.provenance.Witnesses;
 import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.Groups;
 import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
@@ -38,8 +40,8 @@ final class MemberUpkeep {
     private volatile @Nullable Thread thread;
 
     /// What has a part in each round, besides the groups.
-    record Duties(Announcer announcer, TokenFloor tokens, HoldRevoker revoker, Witnesses witnesses, PeerMonitor neighbours,
-            PeerLimits limits, OutgoingStreams streams) {
+    record Duties(Announcer announcer, TokenFloor tokens, RestartGrace grace, HoldRevoker revoker, Witnesses witnesses,
+            PeerMonitor neighbours, PeerLimits limits, OutgoingStreams streams) {
     }
 
     /// @param stopping ends the thread when it opens
@@ -58,7 +60,7 @@ final class MemberUpkeep {
     void start(BooleanSupplier admit, Supplier<Groups> groups, Duties duties, Runnable onRemoved, Consumer<Throwable> onFailure) {
         thread = Threads.daemon("leasehold-keeper-" + data.identity().node()).start(() -> {
             try {
-                if (repeatUntil(admit) && repeatUntil(this::tryJoin) && keepUntilRemoved(groups.get(), duties)) {
+                if (repeatUntil(admit) && repeatUntil(() -> tryJoin(duties.grace)) && keepUntilRemoved(groups.get(), duties)) {
                     LOG.log(Level.INFO, "node {0} has been removed from its cluster, and stops; its data directory is of no more use",
                             String.valueOf(data.identity().node()));
                     onRemoved.run();
@@ -79,9 +81,12 @@ final class MemberUpkeep {
         return true;
     }
 
-    private boolean tryJoin() {
+    private boolean tryJoin(RestartGrace grace) {
         if (!data.identity().hasJoined()) {
             admission.tryJoin();
+            if (data.identity().hasJoined() && data.identity().founders().isEmpty()) {
+                grace.noteJoin();
+            }
         }
         return data.identity().hasJoined();
     }
@@ -92,7 +97,11 @@ final class MemberUpkeep {
         boolean isIdle = false;
         for (long round = 0; reconciler.round(); round++) {
             duties.tokens.round(groups);
+            duties.grace.round(groups, client.peers());
             duties.revoker.round(groups);
+            if (groups.catalogue().locks().takesClaims()) {
+                reviseDirectory();
+            }
             duties.announcer.announce(client.peers().layout());
             duties.witnesses.round(groups);
             if (isIdle || round % ROUNDS_PER_POLL == 0) {
@@ -109,6 +118,17 @@ final class MemberUpkeep {
             }
         }
         return true;
+    }
+
+    /// A full disk need not stop the member for this, since 0.5.0 also stops at the first entry that it cannot read.
+    private void reviseDirectory() {
+        try {
+            if (!data.identity().equals(data.identity().revised())) {
+                data.update(DirectoryIdentity::revised);
+            }
+        } catch (UncheckedIOException e) {
+            LOG.log(Level.DEBUG, "the next round raises the format of the directory", e);
+        }
     }
 
     /// Waits for the thread of a node that is stopping.

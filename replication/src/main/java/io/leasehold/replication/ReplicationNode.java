@@ -62,7 +62,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -101,8 +100,7 @@ public final class ReplicationNode implements DurableNode {
     private final Activity activity;
     private final RandomGenerator random;
     private final WallClocks clocks;
-    /// When the node has started, if clients may still hold locks of its last run.
-    private volatile OptionalLong restartNanos;
+    private final RestartGrace grace;
     private final HoldRevoker revoker;
     private final DataDirectory data;
     private final TokenFloor tokens;
@@ -206,9 +204,8 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
-        public boolean areAllCurrent() {
-            LogRevisions known = revisions;
-            return known != null && known.areAllCurrent();
+        public LogRevisions revisions() {
+            return Objects.requireNonNull(revisions);
         }
 
         @Override
@@ -222,14 +219,8 @@ public final class ReplicationNode implements DurableNode {
         }
 
         @Override
-        public Duration lockGrace(int termMillis) {
-            OptionalLong since = restartNanos;
-            Duration left = since.isEmpty() ? Duration.ZERO
-                    : timeouts.lockGrace(termMillis).minusNanos(options.clock().getAsLong() - since.getAsLong());
-            if (since.isPresent() && !left.isPositive()) {
-                restartNanos = OptionalLong.empty();
-            }
-            return left;
+        public RestartGrace grace() {
+            return grace;
         }
 
         @Override
@@ -263,7 +254,8 @@ public final class ReplicationNode implements DurableNode {
         clocks = new WallClocks(options.node(), wallClock, options.clock());
         // An embedded node listens where no client of its last run can have found it.
         boolean isEmbedded = options.device().port() == 0 && options.device().host().equals("127.0.0.1");
-        restartNanos = data.identity().hasJoined() && !isEmbedded ? OptionalLong.of(options.clock().getAsLong()) : OptionalLong.empty();
+        grace = new RestartGrace(data.identity().hasJoined() && !isEmbedded, timeouts, options.clock(),
+                Threads.upkeep("leasehold-witness")::start);
         this.random = random;
         objects = ObjectHost.load(options.clock());
         guard = new ReplicaAccessPolicy(options.policy(), ReservedNames.APPLIER_PREFIX + new UUID(random.nextLong(), random.nextLong()),
@@ -363,7 +355,7 @@ public final class ReplicationNode implements DurableNode {
         }
         MemberUpkeep keeper = new MemberUpkeep(data, admission, client, health, activity, stopping);
         keeper.start(admit, () -> Objects.requireNonNullElseGet(groups, () -> startGroups(others, surroundings)),
-                new MemberUpkeep.Duties(new Announcer(node), tokens, revoker, witnesses, neighbours, limits, streams),
+                new MemberUpkeep.Duties(new Announcer(node), tokens, grace, revoker, witnesses, neighbours, limits, streams),
                 this::closeInBackground, this::fail);
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {

@@ -40,6 +40,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -93,10 +95,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         /// See [ClusterBootstrap#takesMessageOf].
         boolean takesMessageOf(long cluster);
 
-        /// See [LockService]. Once it is over, it stays so.
-        ///
-        /// @param termMillis the longest term that clients are known to have had
-        Duration lockGrace(int termMillis);
+        RestartGrace grace();
 
         /// See `NodeOptions.maxTerm`.
         Duration maxTerm();
@@ -105,8 +104,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
 
         TokenFloor tokens();
 
-        /// See [LogRevisions#areAllCurrent].
-        boolean areAllCurrent();
+        /// It has them once it has [#groups].
+        LogRevisions revisions();
 
         /// See [PeerRooms#shortage].
         String shortageAt(List<Integer> nodes);
@@ -261,7 +260,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     }
 
     private boolean admits(Spec spec) {
-        return (!spec.kind().isObject() || objects.signatures().contains(spec.type())) && !host.mayHaveUnreplicated(spec.target());
+        return (!spec.kind().isObject() || objects.signatures().contains(spec.type()))
+                && spec.rivals().stream().noneMatch(host::mayHaveUnreplicated);
     }
 
     private String shortage(String principal, int group, Request.Shortage asked, CatalogueState catalogue) {
@@ -299,15 +299,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     raftThreads);
         }
         if (request.body() instanceof Request.OnLocks(LockRequest asked)) {
-            if (proposer.logMicros().isEmpty()) {
-                // The table may be behind, and know too little of claims and their terms.
-                return CompletableFuture.completedFuture(proposer.redirect());
-            }
-            LockTable locks = catalogue.locks();
-            return asked instanceof LockRequest.OnHolds(byte[] bytes) && call.session() != null
-                    ? new HoldService(call.session(), guard, proposer, locks, host, raftThreads).serve(bytes)
-                    : new LockService(call.principal(), guard, proposer, catalogue, host.lockGrace(locks.longestTermMillis()),
-                            host.tokens(), raftThreads).serve(asked);
+            return onLocks(call, asked, proposer, catalogue);
         }
         if (request.body() instanceof Request.Names(String after)) {
             // A policy may refuse most of many names, and the connection's thread must not ask it about all.
@@ -329,10 +321,30 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (catalogue.layout().cluster() == 0) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
+        if (asked instanceof Operation.Join join && (catalogue.locks().takesClaims() || proposer.logMicros().isEmpty())) {
+            return CompletableFuture.supplyAsync(() -> proposer.logMicros().isEmpty() ? Optional.of(proposer.redirect())
+                    : host.revisions().refusalOf(join.node(), catalogue, proposer), raftThreads).thenCompose(refusal ->
+                            refusal.map(CompletableFuture::completedFuture).orElseGet(() -> proposer.propose(command, null, call.bytes())));
+        }
         CompletableFuture<Response> response = proposer.propose(command, null, call.bytes());
         boolean mayDescribe = asked instanceof Operation.Create || (asked instanceof Operation.Find(String name) && !name.isEmpty());
         // Only the log's answer tells the kind, and so the target. The thread that applies the log must not wait for a policy.
         return mayDescribe ? response.thenApplyAsync(one -> requireReadable(call.principal(), one), raftThreads) : response;
+    }
+
+    private CompletableFuture<Response> onLocks(Origin call, LockRequest asked, Proposer proposer, CatalogueState catalogue) {
+        if (proposer.logMicros().isEmpty() || catalogue.layout().cluster() == 0) {
+            // The table may be behind, and know too little of claims and their terms.
+            return CompletableFuture.completedFuture(proposer.redirect());
+        }
+        LockTable locks = catalogue.locks();
+        if (asked instanceof LockRequest.Revise) {
+            guard.check(call.principal(), ReplicaAccessPolicy.RAFT, true);
+            return CompletableFuture.completedFuture(locks).thenComposeAsync(_ -> host.revisions().revise(locks, proposer), raftThreads);
+        }
+        return asked instanceof LockRequest.OnHolds(byte[] bytes) && call.session() != null
+                ? new HoldService(call.session(), guard, proposer, locks, host, raftThreads).serve(bytes)
+                : new LockService(call.principal(), guard, proposer, catalogue, host.grace(), host.tokens(), raftThreads).serve(asked);
     }
 
     private boolean isFull(Origin call, Operation.Create create) {
@@ -442,7 +454,8 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (!proposer.isLeader()) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
-        return CompletableFuture.supplyAsync(host::areAllCurrent, raftThreads).thenCompose(areAll -> areAll
+        LockTable locks = Objects.requireNonNull(host.groups()).catalogue().locks();
+        return CompletableFuture.supplyAsync(() -> LogRevisions.mayLog(locks, host.members()), raftThreads).thenCompose(mayLog -> mayLog
                 ? proposer.propose(command, spec, call.bytes())
                 : now(new NodeAnswer.Invalid("a member runs 0.5.0 or earlier, or has not responded yet")));
     }

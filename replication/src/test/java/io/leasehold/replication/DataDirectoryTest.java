@@ -205,10 +205,10 @@ final class DataDirectoryTest {
 
         unpack();
         assertThatThrownBy(() -> DurableNode.start(NODE.withNode(1), data, List.of())).hasMessageContaining("belongs to node 0");
-        String later = "format=4\n";
+        String later = "format=5\n";
         Files.writeString(data.resolve("identity"), "%scrc32c=%08x%n".formatted(later,
                 Hashing.crc32c().hashString(later, StandardCharsets.UTF_8).asInt()));
-        assertThatThrownBy(this::open).hasMessageContaining("it has format 4");
+        assertThatThrownBy(this::open).hasMessageContaining("it has format 5");
     }
 
     private Jvm node(int port) {

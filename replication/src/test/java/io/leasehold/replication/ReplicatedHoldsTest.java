@@ -169,6 +169,51 @@ final class ReplicatedHoldsTest {
         }
     }
 
+    @Test
+    @Tag("system")
+    void aClientThatHasMissedItsGrantGetsNoOlderTokenAfterARestore() {
+        try (TestCluster cluster = durable(1).timeouts(ShortTimeouts.ALL).startAll()) {
+            Leasehold client = ready(cluster.connect());
+            ClusterClient raw = Replicas.raw(client.session());
+            HoldRequest.Acquire paused = new HoldRequest.Acquire(UUID.randomUUID(), 1, "report", 1, 1, true);
+            LockRequest earlier = new LockRequest.Acquire("single", UUID.randomUUID());
+            assertThat(serve(raw, paused)).containsInstanceOf(HoldResponse.Held.class);
+            assertThat(ask(raw, earlier).isMet()).isTrue();
+            cluster.backUp();
+            long used = Math.min(tokenOfOneHold(client.lock("report")), tokenOfOneHold(client.lock("single")));
+            cluster.restore();
+
+            // The renewals keep the claim through the grace, and the single hold is asked for as soon as that is over.
+            Await.until(LONG, "the grace is over", () -> serve(raw, new HoldRequest.Renew(paused.client(), 1,
+                    List.of(new HoldRequest.Kept(1, 0)))).isPresent() && !send(raw, new LockRequest.Vouch()).isDeclined());
+            assertThat(ask(raw, earlier)).matches(lock -> !lock.isMet() || lock.token() > used);
+            assertThat(serve(raw, paused).orElseThrow())
+                    .isInstanceOfSatisfying(HoldResponse.Held.class, held -> assertThat(held.token()).isGreaterThan(used));
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void membersThatAreRestartedOneByOneGrantAtOnce_whateverTheLongestTerm() {
+        try (TestCluster cluster = durable(3).timeouts(ShortTimeouts.ALL).startAll()) {
+            cluster.awaitFormed();
+            Leasehold client = ready(patient(cluster));
+            RemoteLock held = acquired(client, "report");
+            ClusterClient raw = Replicas.raw(client.session());
+            for (int node : cluster.all()) {
+                cluster.stop(node);
+                cluster.start(node);
+                Replicas.awaitInSync(client, 0, 0, 1, 2);
+                // A hold that nobody renews outlasts many rounds, in one of which the member hears of the leader's log.
+                assertThat(ask(raw, new LockRequest.Acquire("order-" + node, UUID.randomUUID())).isMet()).isTrue();
+                Await.until(LONG, "the hold is over", () -> ask(raw, new LockRequest.Await("order-" + node, 1000)).isMet());
+            }
+            acquired(client, "free").unlock();
+            assertThat(patient(cluster).lock("report").tryLock()).isFalse();
+            held.unlock();
+        }
+    }
+
     private static boolean hasSnapshot(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.anyMatch(file -> file.getFileName().toString().matches("snapshot.*\\d"));

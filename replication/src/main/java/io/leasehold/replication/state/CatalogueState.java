@@ -95,7 +95,7 @@ public final class CatalogueState extends GroupContents {
     @Override
     void beginTerm(long id) {
         slots.beginTerm(id);
-        locks.closeLines();
+        locks.beginTerm();
     }
 
     /// The structure in a place; `null` if it is destroyed, or this replica has not heard of it yet.

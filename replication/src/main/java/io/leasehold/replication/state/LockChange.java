@@ -18,6 +18,11 @@ public sealed interface LockChange {
         return new Destroy("", FLOOR_MARK);
     }
 
+    /// The first change that a member of 0.5.0 cannot apply, if no claim has come before. No name has this turn, so it does nothing else.
+    static LockChange revision() {
+        return new EndTurn("", 0);
+    }
+
     /// Gives a lock that is free to `holder`, or renews the hold that this has.
     ///
     /// @param holdsMax the principal's quota, so that the replicas need not agree on a policy

@@ -54,6 +54,8 @@ public final class LockTable {
     private volatile int longestTermMillis;
     private long longestTermMicros;
     private long lastToken;
+    /// The last token of the earlier terms of the log. A restore may have undone later ones, so no hold begins with one up to this.
+    private long staleToken;
 
     /// A single hold.
     ///
@@ -162,7 +164,17 @@ public final class LockTable {
     }
 
     public synchronized HoldResponse.Grants grantsOf(HoldRequest.Watch watch, String principal) {
-        return holds.grantsOf(watch.client(), principal, watch.after());
+        // A grant for no place has its client ask again.
+        return new HoldResponse.Grants(holds.grantsOf(watch.client(), principal, watch.after()).grants().stream()
+                .map(one -> one.token() > staleToken ? one : new HoldResponse.Grant(one.number(), one.ticket(), 0, 0)).toList());
+    }
+
+    /// Whether a [LockChange.Grant] would repeat a token of an earlier term of the log.
+    ///
+    /// @param hasTermBegun whether the table has applied an entry of the present term
+    public synchronized boolean wouldRepeat(String name, UUID holder, boolean hasTermBegun) {
+        Row row = singles.get(name);
+        return row != null && row.holder.equals(holder) && (!hasTermBegun || row.token <= staleToken);
     }
 
     /// A principal for each hold and each place in line.
@@ -219,7 +231,11 @@ public final class LockTable {
     }
 
     private NodeAnswer changeClaims(LockChange.OfClaims change, ApplyContext now) {
-        takesClaims = true;
+        if (!takesClaims) {
+            // Until now snapshots have lacked it, so the replicas may differ.
+            staleToken = lastToken;
+            takesClaims = true;
+        }
         Step step = new Step(now, true);
         switch (change) {
             case LockChange.OnHolds asked -> {
@@ -253,7 +269,11 @@ public final class LockTable {
         }
         noteTerm(request.termMillis(), now);
         long claimsMax = holds.principals().count(asked.principal()) + room(asked.principal(), asked.claimsMax());
-        return holds.acquire(request, asked.principal(), claimsMax, new Step(now, request.waits()));
+        Step step = new Step(now, request.waits());
+        HoldResponse response = holds.acquire(request, asked.principal(), claimsMax, step);
+        // A client asks only until its hold has begun.
+        return response instanceof HoldResponse.Held(long token, int termMillis) && token <= staleToken
+                ? new HoldResponse.Held(holds.redraw(request.client(), request.ticket(), step), termMillis) : response;
     }
 
     /// How many more holds or places the principal may have.
@@ -303,7 +323,8 @@ public final class LockTable {
         return revoked.isPresent() ? new HoldResponse.Missing(List.of()) : response;
     }
 
-    void closeLines() {
+    synchronized void beginTerm() {
+        staleToken = lastToken;
         areLinesOpen = false;
     }
 
@@ -392,13 +413,14 @@ public final class LockTable {
     synchronized void load(Decoder in) {
         isReplicated = in.bool();
         lastToken = in.i64();
+        staleToken = lastToken;
         in.list(each -> new Row(each.text(), each.uuid(), each.text(), each.i64(), each.i32(), each.i64())).forEach(this::add);
     }
 
     /// Adds the rest to the end of the snapshot, unless a member of 0.5.0 may have to load that.
     synchronized void encodeClaims(Encoder out) {
         if (takesClaims) {
-            out.bool(areLinesOpen).i32(longestTermMillis).i64(longestTermMicros)
+            out.bool(areLinesOpen).i64(staleToken).i32(longestTermMillis).i64(longestTermMicros)
                     .list(turns.entrySet(), (each, turn) -> each.text(turn.getKey()).i64(turn.getValue()));
             holds.encode(out);
         }
@@ -408,6 +430,7 @@ public final class LockTable {
         if (in.hasMore()) {
             takesClaims = true;
             areLinesOpen = in.bool();
+            staleToken = in.i64();
             longestTermMillis = in.i32();
             longestTermMicros = in.i64();
             in.list(each -> Map.entry(each.text(), each.i64())).forEach(turn -> turns.put(turn.getKey(), turn.getValue()));

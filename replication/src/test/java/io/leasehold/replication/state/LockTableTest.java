@@ -134,6 +134,24 @@ final class LockTableTest {
     }
 
     @Test
+    void noHoldBeginsWithATokenOfAnEarlierTerm() {
+        change(new LockChange.Replicate(true));
+        claim(1);
+        claim(2);
+        release(1);
+        long unheard = tokenOf(2);
+        HoldRequest.Watch watch = new HoldRequest.Watch(new UUID(0, 2), 0, 0);
+        assertThat(table().grantsOf(watch, "p").grants()).map(HoldResponse.Grant::token).containsExactly(unheard);
+
+        apply(new Entry.Term(7));
+        assertThat(table().grantsOf(watch, "p").grants()).singleElement().returns(0L, HoldResponse.Grant::token)
+                .returns(0L, HoldResponse.Grant::place);
+        long fresh = ((HoldResponse.Held) claim(2)).token();
+        assertThat(fresh).isGreaterThan(unheard).isEqualTo(tokenOf(2));
+        assertThat(claim(2)).isEqualTo(new HoldResponse.Held(fresh, 5));
+    }
+
+    @Test
     void aRevokedHoldPassesOnOnlyAfterItsReleaseOrATerm_whichNoRenewalProlongs() {
         change(new LockChange.Replicate(true));
         UUID client = new UUID(0, 1);
@@ -212,6 +230,7 @@ final class LockTableTest {
         String three = "0000000000000003";
         assertThat(new Request(0, 0, new Request.OnLocks(new LockRequest.OnHolds(new byte[] {'a'}))).encode()).asHexString()
                 .endsWith("120A" + name);
+        assertThat(new Request(0, 0, new Request.OnLocks(new LockRequest.Revise())).encode()).asHexString().endsWith("120C");
         HoldRequest acquire = new HoldRequest.Acquire(FIRST, 3, "a", 1, 4, true);
         Map.of(acquire, "01" + client + three + name + "00000001" + "00000004" + "01",
                 new HoldRequest.Release(FIRST, 3), "02" + client + three,
@@ -236,7 +255,7 @@ final class LockTableTest {
         apply(new Entry.OnLocks(new LockChange.Reserve("a")));
         table().encodeClaims(out);
         String two = "0000000000000002";
-        assertThat(out.toBytes()).asHexString().isEqualTo("01" + "00000004" + two + "00000001" + name + three
+        assertThat(out.toBytes()).asHexString().isEqualTo("01" + "0000000000000000" + "00000004" + two + "00000001" + name + three
                 + one + "00000001" + client + "0000000170" + "00000004" + two
                 + "00000001" + client + three + name + "00000001" + one + "0010000000000002" + "0000000000000000");
     }
@@ -257,7 +276,7 @@ final class LockTableTest {
                 new LockRequest.Release("a", FIRST, 3), "03" + name + holder + three, new LockRequest.Destroy("a", 3), "04" + name + three,
                 new LockRequest.Await("a", 3), "05" + name + "00000003", new LockRequest.Names("a", 3), "06" + name + "00000003",
                 new LockRequest.Replicate(true), "0701", new LockRequest.Floor(3), "08" + three,
-                new LockRequest.Holder("a"), "09" + name).forEach((request, hex) ->
+                new LockRequest.Holder("a"), "09" + name, new LockRequest.Vouch(), "0B").forEach((request, hex) ->
                         assertThat(new Request(0, 0, new Request.OnLocks(request)).encode()).asHexString().endsWith("12" + hex));
         assertThat(new Response(0, new NodeAnswer.Lock(true, 3, 4, 3)).encode()).asHexString().endsWith("2001" + three + "00000004"
                 + three);

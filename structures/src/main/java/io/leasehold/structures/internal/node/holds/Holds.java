@@ -141,6 +141,13 @@ public final class Holds {
                 : new HoldResponse.Queued(claim.place, claim.client.termMillis);
     }
 
+    /// Gives a hold a new token, for a client that has not begun to use it.
+    public long redraw(UUID id, long ticket, Context context) {
+        Claim claim = Objects.requireNonNull(Objects.requireNonNull(clients.get(id)).claims.get(ticket));
+        claim.token = context.nextToken(claim.name.text);
+        return claim.token;
+    }
+
     private void add(Claim claim) {
         (claim.token != 0 ? claim.name.holders : claim.name.line).add(claim);
         claim.client.claims.put(claim.ticket, claim);

@@ -61,6 +61,15 @@ public sealed interface LockRequest {
     record OnHolds(byte[] request) implements LockRequest {
     }
 
+    /// Asks, for a member, whether the leader may grant locks: `Data`, the [LogPosition] of its last entry. Otherwise it declines.
+    record Vouch() implements LockRequest {
+    }
+
+    /// Has the catalogue's log say, for a member, that no node of 0.5.0 can be a member any more: `Value`. The leader declines while one
+    /// may be.
+    record Revise() implements LockRequest {
+    }
+
     static boolean isName(String name) {
         return !name.isEmpty() && name.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX;
     }
@@ -83,6 +92,8 @@ public sealed interface LockRequest {
             case 8 -> new Floor(in.i64());
             case 9 -> new Holder(name(in));
             case 10 -> new OnHolds(in.bytes());
+            case 11 -> new Vouch();
+            case 12 -> new Revise();
             default -> throw Decoder.unknown("lock request", code);
         };
     }
@@ -105,6 +116,8 @@ public sealed interface LockRequest {
             case Floor floor -> out.u8(8).i64(floor.token);
             case Holder holder -> out.u8(9).text(holder.name);
             case OnHolds holds -> out.u8(10).bytes(holds.request);
+            case Vouch _ -> out.u8(11);
+            case Revise _ -> out.u8(12);
         }
     }
 }
