@@ -1,5 +1,6 @@
 package io.leasehold.lease;
 
+import com.google.common.collect.MapMaker;
 import io.leasehold.lease.call.Caller;
 import io.leasehold.lease.call.Delegation;
 import io.leasehold.lease.internal.client.lookup.RecentLives;
@@ -42,6 +43,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -76,19 +78,30 @@ public final class Session implements AutoCloseable {
     private final DeferredStarts starts = new DeferredStarts();
     /// Whose names are used: the cluster's, or `null` for the node's own.
     private final @Nullable ClusterNames names;
+    /// The sessions that derive from the program's share these with it.
+    private final Set<Runnable> closers;
+    private final boolean isDerived;
 
     private Session(SessionCore core, boolean owned) {
+        this(core, owned, null);
+    }
+
+    private Session(SessionCore core, boolean owned, @Nullable Session parent) {
         nodes = new OneNode(core, owned);
         names = null;
+        isDerived = parent != null;
+        closers = parent != null ? parent.closers : newClosers();
     }
 
-    private Session(SessionNodes nodes) {
-        this(nodes, new RecentLives());
-    }
-
-    private Session(SessionNodes nodes, RecentLives lives) {
+    private Session(SessionNodes nodes, RecentLives lives, @Nullable Session parent) {
         this.nodes = nodes;
+        isDerived = parent != null;
+        closers = parent != null ? parent.closers : newClosers();
         names = nodes instanceof OneNode ? null : new ClusterNames(nodes, new Catalogue(nodes, this::on, RANDOM_IDS), this::on, lives);
+    }
+
+    private static Set<Runnable> newClosers() {
+        return Collections.newSetFromMap(new MapMaker().concurrencyLevel(1).weakKeys().makeMap());
     }
 
     /// Connects to a node with a device of its own. It makes one attempt, so it fails at once where no node listens.
@@ -143,7 +156,7 @@ public final class Session implements AutoCloseable {
     private static Session connect(ClusterNodes nodes, boolean connectsAhead) {
         try {
             nodes.connectAny(connectsAhead);
-            return new Session(nodes);
+            return new Session(nodes, new RecentLives(), null);
         } catch (RuntimeException e) {
             nodes.close();
             throw e;
@@ -155,7 +168,7 @@ public final class Session implements AutoCloseable {
     ///
     /// @throws NodeUnavailableException if the node cannot be reached
     public Session on(int node) {
-        return new Session(nodes.at(node), false);
+        return new Session(nodes.at(node), false, this);
     }
 
     /// Whether the session is connected to a cluster, whose nodes may be several.
@@ -207,7 +220,7 @@ public final class Session implements AutoCloseable {
     /// @throws IllegalStateException if the program has closed the session
     public Session successor(Duration timeout) {
         SessionNodes next = nodes.successor(SystemClock.nanosOf(timeout));
-        return names == null ? new Session(next) : new Session(next, names.lives());
+        return new Session(next, names == null ? new RecentLives() : names.lives(), this);
     }
 
     /// Completes when the session has ended, for whatever reason. A cluster's session stays connected to the node from then on.
@@ -238,14 +251,15 @@ public final class Session implements AutoCloseable {
     /// @hidden
     @InternalApi
     public Session companion(String address) {
-        return new Session(nodes.any().life().companions().at(address), false);
+        return new Session(nodes.any().life().companions().at(address), false, this);
     }
 
     /// This session if it is a cluster's. Otherwise one with all members that its node knows, which ends with this one.
     /// @hidden
     @InternalApi
     public Session cluster() {
-        return names != null ? this : new Session(ClusterNodes.around(nodes.any().life(), Cluster.IDLE_TIMEOUT));
+        return names != null ? this
+                : new Session(ClusterNodes.around(nodes.any().life(), Cluster.IDLE_TIMEOUT), new RecentLives(), this);
     }
 
     /// Whether the session is a cluster's, or its node knows of a cluster that it belongs to. It may have to ask the node.
@@ -309,6 +323,13 @@ public final class Session implements AutoCloseable {
         SessionCore core = nodes.only("holds");
         return core.epoch() != epoch ? null
                 : (ResidentCaller) core.caller(isOfCluster ? ResidentHolds.OF_CLUSTER : ResidentHolds.OWN).orElseThrow();
+    }
+
+    /// Has `action` run when the program closes its session, which still works then. The session refers to the action weakly.
+    /// @hidden
+    @InternalApi
+    public void beforeClose(Runnable action) {
+        closers.add(action);
     }
 
     /// Has the session's one node open or create a lock, and take it unless a client holds or awaits it.
@@ -857,6 +878,12 @@ public final class Session implements AutoCloseable {
     /// reached, it does the same when the session's term has passed.
     @Override
     public void close() {
-        nodes.close();
+        try {
+            if (!isDerived) {
+                closers.forEach(Runnable::run);
+            }
+        } finally {
+            nodes.close();
+        }
     }
 }

@@ -124,6 +124,13 @@ public final class Leasehold implements AutoCloseable {
         return new Leasehold(openerOf(() -> session), () -> { });
     }
 
+    /// As [#on], but its volatile locks are leases, as they are at an earlier node. Only tests and the simulation use it.
+    /// @hidden
+    @InternalApi
+    public static Leasehold leasingLocks(Session session) {
+        return new Leasehold(openerOf(() -> session).withHoldTerm(0), () -> { });
+    }
+
     /// As [#on], but a session with one member of a cluster reaches the whole cluster, as it does for [#connect].
     /// @hidden
     @InternalApi

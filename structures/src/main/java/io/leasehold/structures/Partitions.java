@@ -7,7 +7,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.structures.internal.admin.rebalance.Balancer;
-import io.leasehold.structures.internal.client.lock.LockNode;
+import io.leasehold.structures.internal.client.holds.LockNode;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.TimeLimit;

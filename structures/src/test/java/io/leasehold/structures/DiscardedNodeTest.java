@@ -10,7 +10,7 @@ import io.leasehold.lease.internal.time.SystemClock;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.rig.TestNode;
-import io.leasehold.structures.internal.client.lock.LeasedLockHold;
+import io.leasehold.structures.internal.client.earlier.leased.LeasedLockHold;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;

@@ -365,12 +365,11 @@ final class RemoteLockTest {
             return true;
         })));
         String address = "127.0.0.1:" + node.address().port();
-        // The machine of holds takes no such name, so the clients lease it as they do at an earlier node.
-        String name = "lock@123456789abc";
-        RemoteLock held = connect(address).lock(name);
+        RemoteLock held = own(Leasehold.leasingLocks(connect(address).session())).lock("lock");
         assertThat(held.tryLock()).isTrue();
         Relay relay = relayTo(address);
-        RemoteLock late = own(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect()).lock(name);
+        Leasehold far = own(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect());
+        RemoteLock late = own(Leasehold.leasingLocks(far.session())).lock("lock");
         toHold.set(relay);
         Future<Boolean> attempt = threads.submit(() -> late.tryLock());
         Await.until(LONG, "the node has looked the name up", () -> toHold.get() == null);

@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A volatile node that does not respond stops locks and new names only if it may be acting alone.
 @Timeout(120)
@@ -64,6 +67,42 @@ final class SilentMemberTest {
         part.whenEnded().join();
         assertCannotTell(listed, "stock");
         assertCannotTell(cluster.connect(), "stock");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLoneHolderTakesTheClustersLock_forClientsThatPassItsNodeBy(boolean isListed) throws IOException {
+        Relay front = cluster.node(2).advertiseRelay();
+        RemoteLock lone = cluster.startAll().client(cluster.node(2).directAddress()).lock("stock");
+        lone.lock();
+        if (isListed) {
+            cluster.operator(0, 1, 2).rebalance();
+        } else {
+            assertThat(cluster.connect().describe("none")).isEmpty();
+        }
+        Session atLockNode = cluster.client(0).session();
+        Await.until(TestCluster.LONG, "the holder to take the cluster's lock",
+                () -> atLockNode.names().stream().anyMatch(entry -> entry.name().startsWith("lock/stock@")));
+        front.cut();
+
+        RemoteLock rival = cluster.client(0, 1).lock("stock");
+        assertThat(rival.tryLock()).as("a second holder").isFalse();
+        assertThat(lone.isHeldByCurrentThread()).isTrue();
+        lone.unlock();
+        assertThat(rival.tryLock()).isTrue();
+    }
+
+    @Test
+    void aLoneHolderGivesWay_ifItsNodeJoinsAClusterThatHasAHolder() {
+        RemoteLock lone = cluster.startAll().client(2).lock("stock");
+        lone.lock();
+        RemoteLock ofCluster = cluster.client(0, 1).lock("stock");
+        ofCluster.lock();
+
+        assertThat(cluster.connect().describe("none")).isEmpty();
+
+        assertThat(lone.whenLost()).succeedsWithin(TestCluster.LONG);
+        assertThat(ofCluster.isHeldByCurrentThread()).isTrue();
     }
 
     @Test

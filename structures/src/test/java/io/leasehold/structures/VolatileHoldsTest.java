@@ -7,24 +7,35 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.Cluster;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
-import io.leasehold.structures.internal.client.lock.LeasedLockHold;
+import io.leasehold.structures.internal.client.earlier.leased.LeasedLockHold;
+import io.leasehold.structures.internal.client.holds.LockNode;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.protocol.holds.HoldCalls;
+import io.leasehold.structures.internal.protocol.holds.HoldRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.LockStep;
 import io.leasehold.testsupport.Relay;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,6 +44,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -169,6 +181,91 @@ final class VolatileHoldsTest {
     }
 
     @Test
+    void aLockOfAClusterTakesOneRoundTripAfterARest() throws Exception {
+        LockStep steps = own(new LockStep(start(NODE), start(NODE.withNode(1)), start(NODE.withNode(2))));
+        Leasehold client = connect(steps.list(), "shop");
+        RemoteLock lock = client.lock("l");
+        client.lockBuilder("held").open().lock();
+        LockStep.Step rest = () -> {
+            long startNanos = System.nanoTime();
+            Await.until(LONG, "a comparison of the rosters is due", () -> System.nanoTime() - startNanos > LockNode.TRUST_NANOS);
+        };
+
+        assertThat(steps.fewest(2, rest, () -> tokenOfOneHold(lock)).roundTrips()).as("lock and unlock").isEqualTo(2);
+        assertThat(steps.fewest(1, rest, () -> assertThat(client.lock("held").tryLock()).isFalse()).roundTrips()).isOne();
+    }
+
+    /// The local link has no streams, so its calls take a queue pair as those on a card do.
+    @Test
+    void holdsAndWatchesWorkOnQueuePairs_andAHandOverNeedsNoRequestOfTheWaiter() throws Exception {
+        MemoryNode node = own(MemoryNode.start(NODE));
+        SessionOptions local = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.LOCAL));
+        Session far = own(Session.connect(node.address(), local));
+        assertThat(far.holds(false, far.epoch()).hasStream()).isFalse();
+        RemoteLock held = RemoteLock.open(own(Session.connect(node.address(), local)), "l");
+        RemoteLock awaited = RemoteLock.open(far, "l");
+        ExecutorService waiter = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+        own(waiter::shutdownNow);
+
+        // A renewal or a heartbeat may fall into a hand-over.
+        long fewest = Long.MAX_VALUE;
+        for (int round = 0; round < 20 && fewest > 0; round++) {
+            held.lock();
+            long before = far.roundTrips();
+            Future<?> wait = waiter.submit(awaited::lock);
+            Await.until(LONG, "a request and a watch", () -> far.roundTrips() >= before + 2);
+            long parked = far.roundTrips();
+            held.unlock();
+            wait.get();
+            fewest = Math.min(fewest, far.roundTrips() - parked);
+            assertThat(held.tryLock()).isFalse();
+            waiter.submit(awaited::unlock).get();
+        }
+        assertThat(fewest).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void closingASessionFreesItsLocksAtOnce(boolean isCluster) {
+        String nodes = startNodes(isCluster);
+        Session session = isCluster ? Session.connect(Cluster.parse(nodes), TCP) : Session.connect(EndpointAddress.parse(nodes), TCP);
+        RemoteLock lock = RemoteLock.open(session, "l");
+        lock.lock();
+        session.successor(Duration.ZERO).close();
+        assertThat(lock.isHeldByCurrentThread()).isTrue();
+
+        session.close();
+
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+        assertThat(connect(nodes, "rival").lock("l").tryLock()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNameLikeThatOfAPartIsALockLikeAnyOther(boolean isCluster) {
+        String name = "x@123456789abc";
+        String nodes = startNodes(isCluster);
+        Leasehold client = connect(nodes, "current");
+        RemoteLock lock = client.lock(name);
+        Session earlier = connect(nodes, "earlier").session();
+        Supplier<Optional<LeasedLockHold>> lease =
+                () -> LeasedLockHold.begin(earlier, "lock/" + name, Duration.ZERO, InstantSource.system(), SystemSources.PACING);
+
+        lock.lock();
+        long token = lock.token();
+        assertThat(opened).filteredOn(MemoryNode.class::isInstance).allMatch(node -> ((MemoryNode) node).counts().leases() == 0);
+        assertThat(lease.get()).isEmpty();
+        assertThat(tokenOfOneHold(client.lock("x"))).isPositive();
+        lock.unlock();
+
+        LeasedLockHold leased = lease.get().orElseThrow();
+        assertThat(leased.token()).isGreaterThan(token);
+        assertThat(lock.tryLock()).isFalse();
+        assertThat(leased.end()).isTrue();
+        assertThat(tokenOfOneHold(lock)).isGreaterThan(leased.token());
+    }
+
+    @Test
     void aHandOverTakesOneMessage() throws Exception {
         int port = start(NODE);
         LockStep steps = own(new LockStep(port));
@@ -291,6 +388,32 @@ final class VolatileHoldsTest {
         creator.freeNamed(part);
 
         assertThat(connect(nodes, "rival").lock("l").tryLock()).isFalse();
+    }
+
+    private static HoldResponse ask(Session session, HoldRequest request) {
+        ByteBuffer response = session.holds(false, session.epoch())
+                .callEngine(StructureCalls.PROVIDER, ByteBuffer.wrap(new HoldCalls.Asked(1, request).toBytes()), true, LONG);
+        return Decoder.read(response.slice(0, response.limit()), HoldCalls.Decided::decode).response();
+    }
+
+    @Test
+    void aClientsIdFollowsFromNoOtherDraw_andIsOfNoUseToAnotherPrincipal() {
+        Pacing predictable = new SystemSources(System::nanoTime, () -> 1);
+        UUID id = predictable.secretId();
+        assertThat(predictable.secretId()).isNotEqualTo(id);
+        String node = startNodes(false);
+        Session owner = connect(node, "owner").session();
+        Session other = connect(node, "other").session();
+        assertThat(ask(owner, new HoldRequest.Acquire(id, 1, "l", 1, 60_000, true))).isInstanceOf(HoldResponse.Held.class);
+        assertThat(ask(owner, new HoldRequest.Acquire(id, 2, "l", 1, 60_000, true))).isInstanceOf(HoldResponse.Queued.class);
+        assertThat(ask(owner, new HoldRequest.Release(id, 1))).isEqualTo(new HoldResponse.Missing(List.of()));
+
+        assertThat(ask(other, new HoldRequest.Watch(id, 0, 0))).isEqualTo(new HoldResponse.Grants(List.of()));
+        assertThat(ask(other, new HoldRequest.Acquire(id, 2, "l", 1, 60_000, true))).isEqualTo(new HoldResponse.Taken());
+        assertThat(ask(other, new HoldRequest.Release(id, 2))).isEqualTo(new HoldResponse.Missing(List.of(2L)));
+        assertThat(ask(other, new HoldRequest.Renew(id, 2, List.of()))).isEqualTo(new HoldResponse.Missing(List.of()));
+
+        assertThat(ask(owner, new HoldRequest.Release(id, 2))).as("it is still there").isEqualTo(new HoldResponse.Missing(List.of()));
     }
 
     @Test

@@ -76,7 +76,8 @@ final class ArchitectureTest {
                     "client.map.events", "client.queue.path", "client.queue.called", "client.queue.onesided", "client.earlier",
                     "client.map.engine", "client.map.store", "client.map.partitioned", "client.map.replicated", "client.map",
                     "client.map.load", "client.map.view", "client.map.async", "client.queue", "client.queue.async", "client.bytes",
-                    "client.counter", "client.holds", "client.earlier.durable", "client.lock", "client.machine", "client.sorted",
+                    "client.counter", "client.holds", "client.earlier.durable", "client.earlier.leased",
+                    "client.lock", "client.machine", "client.sorted",
                     "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =

@@ -55,11 +55,11 @@ enum Fault {
             "advance", SKIPPED_AS_TRUE),
 
     // ---- RemoteLock
-    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.client.lock.LeasedLockHold", "contend", "compareAndSwap", SKIPPED),
+    A_TOKEN_IS_NOT_STORED(Scenario.LOCK, "structures.internal.client.earlier.leased.LeasedLockHold", "contend", "compareAndSwap", SKIPPED),
     THE_NODE_STORES_NO_TOKEN(Scenario.LOCK, "lease.internal.node.LockDesk", "raiseToken", "setWord", SKIPPED),
     THE_NODE_TAKES_A_HELD_LOCK(Scenario.LOCK, "lease.internal.node.LockDesk", "serve", "isLeased", SKIPPED),
     A_FREED_LOCK_FORGETS_ITS_TOKEN(Scenario.LOCK, "lease.internal.node.UnusedLocks", "opened", "setWord", SKIPPED),
-    A_LOST_LOCK_IS_NOT_REPORTED(Scenario.LOCK, "structures.internal.client.lock.LeasedLockHold", "signalLoss", "give", SKIPPED),
+    A_LOST_LOCK_IS_NOT_REPORTED(Scenario.LOCK, "structures.internal.client.earlier.leased.LeasedLockHold", "signalLoss", "give", SKIPPED),
     TWO_CLIENTS_HOLD_A_LOCK(Scenario.LOCK, "lease.internal.node.memory.RangeLocks", "claim", "forEachConflicting", SKIPPED),
 
     // ---- sweeps

@@ -1,5 +1,6 @@
 package io.leasehold.simulation;
 
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteLock;
 import java.util.HashSet;
 import java.util.Set;
@@ -12,12 +13,10 @@ final class LockScenario {
     /// The holder changes its cell meanwhile.
     private static final long LONG_HOLD_NANOS = 16_000_000_000L;
 
-    /// The machine of holds takes no name that looks like a part of a cluster, so its clients lease it as they do at an earlier node.
-    private static final String LEASED = "lock@123456789abc";
-
     private final Stage stage;
     private final Set<Long> tokens = new HashSet<>();
-    private String name = "lock";
+    /// Whether the clients lease the lock, as they do at an earlier node.
+    private boolean isLeased;
     private long highest;
     private long value;
 
@@ -29,7 +28,7 @@ final class LockScenario {
         for (int i = 0; i < clients; i++) {
             Client client = stage.client("client");
             if (i == 0 && client.chance.nextBoolean()) {
-                name = LEASED;
+                isLeased = true;
             }
             stage.play(client, this::hold);
         }
@@ -52,7 +51,8 @@ final class LockScenario {
     @SuppressWarnings("LockNotBeforeTry") // A failed check ends the run, and a failure of unlock must not hide it.
     private void hold(Client client) {
         LockSupport.parkNanos(someTime(client));
-        RemoteLock lock = client.opened(session -> RemoteLock.open(session, name));
+        RemoteLock lock = client.opened(
+                session -> (isLeased ? Leasehold.leasingLocks(session) : Leasehold.on(session)).lockBuilder("lock").open());
         long before = highest;
         lock.lock();
         stage.simulation().note(client.process, "holds the lock with token " + lock.token());

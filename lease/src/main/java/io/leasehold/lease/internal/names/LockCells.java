@@ -21,11 +21,10 @@ public final class LockCells {
     private LockCells() {
     }
 
-    /// Whether the machine of holds takes a lock of this name. Its memory must be possible, and must not look like another lock's.
+    /// Whether the machine of holds takes a lock of this name. Its memory must be possible.
     public static boolean fitsMachine(String lock, boolean isOfCluster) {
         String name = ReservedNames.LOCK_PREFIX + lock;
-        return name.getBytes(StandardCharsets.UTF_8).length <= (isOfCluster ? ReservedNames.CLUSTER_NAME_BYTES_MAX : NAME_BYTES_MAX)
-                && (lock.indexOf('@') < 0 || !ReservedNames.isLikePart(name));
+        return name.getBytes(StandardCharsets.UTF_8).length <= (isOfCluster ? ReservedNames.CLUSTER_NAME_BYTES_MAX : NAME_BYTES_MAX);
     }
 
     /// The token of a hold that begins now, by the wall clocks of client and node.

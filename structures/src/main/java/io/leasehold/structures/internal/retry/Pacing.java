@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.retry;
 
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
@@ -9,6 +10,11 @@ public interface Pacing {
     LongSupplier clock();
 
     RandomGenerator random();
+
+    /// Draws an id that is also a secret, so that no other draw may give it away.
+    default UUID secretId() {
+        return new UUID(random().nextLong(), random().nextLong());
+    }
 
     /// Pauses the caller for about `nanos`; a simulation lets others run instead.
     void pause(long nanos);

@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.retry;
 
+import java.security.SecureRandom;
+import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -11,6 +13,12 @@ public record SystemSources(LongSupplier clock, RandomGenerator random) implemen
     public static final Pacing PACING = new SystemSources(System::nanoTime, () -> ThreadLocalRandom.current().nextLong());
 
     private static final long PARK_NANOS_MIN = 5_000;
+    private static final SecureRandom SECRETS = new SecureRandom();
+
+    @Override
+    public UUID secretId() {
+        return new UUID(SECRETS.nextLong(), SECRETS.nextLong());
+    }
 
     /// Parks although the thread is interrupted, and keeps that status.
     @Override

@@ -45,13 +45,15 @@ public record SharedTerms(Roster roster, Supplier<List<Integer>> members, IntFun
     }
 
     private Map<Integer, Known> tell(int termMillis) {
-        return ParallelQuery.of(members.get().stream().filter(roster::seemsWell).toList(), node -> tell(node, termMillis), _ -> true, TIMEOUT);
+        return ParallelQuery.of(members.get().stream().filter(roster::seemsWell).toList(),
+                node -> tell(node, termMillis), _ -> true, TIMEOUT);
     }
 
     private Optional<Known> tell(int node, int termMillis) {
         try {
             byte[] request = ByteBuffer.allocate(Integer.BYTES).putInt(termMillis).array();
-            return callers.apply(node).map(caller -> ByteBuffer.wrap(caller.park(ResidentCaller.PARKING, request, true, TIMEOUT, 0).join()))
+            return callers.apply(node)
+                    .map(caller -> ByteBuffer.wrap(caller.park(ResidentCaller.PARKING, request, true, TIMEOUT, 0).join()))
                     .map(response -> new Known(response.getInt(0), response.getInt(Integer.BYTES)));
         } catch (LeaseException | CompletionException | IllegalStateException _) {
             // The callers assume nothing of a silent member.

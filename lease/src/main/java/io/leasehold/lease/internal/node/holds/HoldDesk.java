@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
+import io.leasehold.lease.internal.node.memory.LeaseGate;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.resident.GrantedTerms;
 import io.leasehold.lease.internal.resident.ResidentHolds;
@@ -19,8 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -58,8 +61,8 @@ public final class HoldDesk {
         isOffered = host.provider != null;
         this.host = host;
         time = new HoldTime(options, host.systemClock, host.terms);
-        own = new HoldScope(this, false, memory, time, host.wallClock, host.provider);
-        ofCluster = new HoldScope(this, true, memory, time, host.wallClock, host.provider);
+        own = new HoldScope(false, memory, time, host.wallClock, host.provider);
+        ofCluster = new HoldScope(true, memory, time, host.wallClock, host.provider);
     }
 
     /// Whether calls with this allocation are for a machine.
@@ -188,35 +191,64 @@ public final class HoldDesk {
 
     // ---- the memory of locks
 
+    /// Guards the memory of a lock. A name like `lock/x@123456789abc` may be the memory of the cluster's lock `x` or of one of the node's
+    /// own, so it counts for both.
+    ///
+    /// @param locks the likelier first
+    private record Gate(HoldDesk desk, List<HoldScope.Cells> locks) implements LeaseGate {
+        @Override
+        public boolean admits(BooleanSupplier hasLease, long patienceEndsNanos) {
+            synchronized (desk) {
+                boolean isAdmitted = locks.stream().allMatch(cells -> cells.admits(hasLease));
+                locks.forEach(cells -> cells.noteLease(isAdmitted, patienceEndsNanos));
+                if (isAdmitted) {
+                    desk.time.record(HoldTime.LEASED_TERM_MILLIS, locks.size() == 1);
+                }
+                return isAdmitted;
+            }
+        }
+
+        @Override
+        public boolean isUndecided() {
+            synchronized (desk) {
+                return locks.getFirst().isUndecided();
+            }
+        }
+    }
+
+    private static List<HoldScope.Cells> cellsOf(Allocation space) {
+        return space.gate() instanceof Gate gate ? gate.locks : List.of();
+    }
+
     /// Takes note of named memory that has just got its name.
     ///
     /// @param creator `null` if the node has made it
     public synchronized void named(Allocation space, @Nullable NodeSession creator) {
         String name = space.target().name();
         if (ReservedNames.isLock(name, space.lengthBytes())) {
-            boolean isPart = ReservedNames.isLikePart(name);
-            String lock = name.substring(ReservedNames.LOCK_PREFIX.length(), isPart ? name.lastIndexOf('@') : name.length());
-            space.setGate(scope(isPart).add(lock, space, creator == null ? null : creator.id));
+            String lock = name.substring(ReservedNames.LOCK_PREFIX.length());
+            UUID session = creator == null ? null : creator.id;
+            HoldScope.Cells ownCells = own.add(lock, space, session);
+            space.setGate(new Gate(this, ReservedNames.isLikePart(name)
+                    ? List.of(ofCluster.add(lock.substring(0, lock.lastIndexOf('@')), space, session), ownCells) : List.of(ownCells)));
         }
     }
 
     /// Whether [#destroy] would take the lock from another principal.
     public synchronized boolean wouldRevokeOther(Allocation space, NodeSession session) {
-        return space.gate() instanceof HoldScope.Cells cells && cells.wouldRevokeOther(session);
+        return cellsOf(space).stream().anyMatch(cells -> cells.wouldRevokeOther(session));
     }
 
     /// Takes the lock from its holder in the machine, since a session frees its memory.
     public synchronized void destroy(Allocation space, NodeSession session) {
-        if (space.gate() instanceof HoldScope.Cells cells) {
-            cells.destroyBy(session.id);
-        }
+        cellsOf(space).forEach(cells -> cells.destroyBy(session.id));
     }
 
     /// Comes before memory is freed or loses its name.
     public void unnamed(Allocation space) {
-        if (space.gate() instanceof HoldScope.Cells cells) {
+        if (space.gate() instanceof Gate gate) {
             synchronized (this) {
-                cells.forget();
+                gate.locks.forEach(HoldScope.Cells::forget);
             }
             space.setGate(null);
         }
@@ -224,14 +256,12 @@ public final class HoldDesk {
 
     /// Whether the machine has a holder or a line for the lock of this memory.
     public synchronized boolean isClaimed(Allocation space) {
-        return space.gate() instanceof HoldScope.Cells cells && cells.isClaimed();
+        return cellsOf(space).stream().anyMatch(HoldScope.Cells::isClaimed);
     }
 
     /// Passes the latest token of a lock to `action`, while the machine draws no other.
     public synchronized void withLastToken(Allocation space, LongConsumer action) {
-        if (space.gate() instanceof HoldScope.Cells cells) {
-            action.accept(cells.lastToken());
-        }
+        cellsOf(space).stream().mapToLong(HoldScope.Cells::lastToken).max().ifPresent(action);
     }
 
     /// Runs `action` if the lock of this memory is free as far as the machine knows, which it stays meanwhile. Returns whether it has.

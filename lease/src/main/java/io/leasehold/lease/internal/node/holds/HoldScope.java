@@ -6,7 +6,6 @@ import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.memory.Allocation;
-import io.leasehold.lease.internal.node.memory.LeaseGate;
 import io.leasehold.lease.internal.node.memory.NodeMemory;
 import io.leasehold.lease.internal.resident.ResidentHolds;
 import io.leasehold.lease.internal.resident.ResidentProvider;
@@ -25,7 +24,6 @@ final class HoldScope implements ResidentHolds.Host {
     private static final long WISH_NANOS = 50_000_000;
 
     final ResidentHolds machine;
-    private final Object lock;
     private final boolean isOfCluster;
     private final NodeMemory memory;
     private final HoldTime time;
@@ -36,7 +34,7 @@ final class HoldScope implements ResidentHolds.Host {
     private boolean hasPeers;
 
     /// The memory of a lock.
-    final class Cells implements LeaseGate {
+    final class Cells {
         private final String name;
         private final Allocation space;
         /// Until the first lease, this session may take the memory back without meaning to destroy the lock.
@@ -50,28 +48,22 @@ final class HoldScope implements ResidentHolds.Host {
             this.creator = creator;
         }
 
-        @Override
-        public boolean admits(BooleanSupplier hasLease, long patienceEndsNanos) {
-            synchronized (lock) {
-                // A client needs both cells to begin, and goes from one to the other while it holds the lock.
-                boolean isAdmitted = !isInGrace() && !machine.isHeld(name)
-                        && (isTurnOfLeases || !machine.isAwaited(name) || hasLease.getAsBoolean());
-                long nowNanos = time.nanos();
-                if (isAdmitted) {
-                    time.record(HoldTime.LEASED_TERM_MILLIS, !isOfCluster);
-                    creator = null;
-                    isTurnOfLeases = false;
-                }
-                wishEndsNanos = nowNanos + (isAdmitted ? 0 : Math.min(WISH_NANOS, patienceEndsNanos - nowNanos));
-                return isAdmitted;
-            }
+        boolean admits(BooleanSupplier hasLease) {
+            // A client needs both cells to begin, and goes from one to the other while it holds the lock.
+            return !isInGrace() && !machine.isHeld(name) && (isTurnOfLeases || !machine.isAwaited(name) || hasLease.getAsBoolean());
         }
 
-        @Override
-        public boolean isUndecided() {
-            synchronized (lock) {
-                return isInGrace() && !isClaimed();
+        void noteLease(boolean isAdmitted, long patienceEndsNanos) {
+            long nowNanos = time.nanos();
+            if (isAdmitted) {
+                creator = null;
+                isTurnOfLeases = false;
             }
+            wishEndsNanos = nowNanos + (isAdmitted ? 0 : Math.min(WISH_NANOS, patienceEndsNanos - nowNanos));
+        }
+
+        boolean isUndecided() {
+            return isInGrace() && !isClaimed();
         }
 
         private boolean bars() {
@@ -116,9 +108,8 @@ final class HoldScope implements ResidentHolds.Host {
         }
     }
 
-    HoldScope(Object lock, boolean isOfCluster, NodeMemory memory, HoldTime time, InstantSource wallClock,
+    HoldScope(boolean isOfCluster, NodeMemory memory, HoldTime time, InstantSource wallClock,
             @Nullable ResidentProvider provider) {
-        this.lock = lock;
         this.isOfCluster = isOfCluster;
         this.memory = memory;
         this.time = time;

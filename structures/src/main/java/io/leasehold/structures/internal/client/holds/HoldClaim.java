@@ -224,8 +224,8 @@ public final class HoldClaim implements Hold {
         }
     }
 
-    /// Ends it with a release in the background, and returns whether the arbiter may have had it.
-    private boolean giveUp() {
+    /// Ends it with a release in the background, and returns whether the arbiter may have had it. The caller has the client's lock.
+    boolean giveUp() {
         if (state != State.OVER) {
             if (state == State.HANDED_OUT) {
                 lost.give();

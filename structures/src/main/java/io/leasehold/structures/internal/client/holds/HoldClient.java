@@ -88,7 +88,7 @@ public final class HoldClient {
     }
 
     HoldClient(Arbiter arbiter, int termMillis, Pacing pacing, Background background) {
-        id = new UUID(pacing.random().nextLong(), pacing.random().nextLong());
+        id = pacing.secretId();
         this.arbiter = arbiter;
         this.termMillis = termMillis;
         this.pacing = pacing;
@@ -99,6 +99,24 @@ public final class HoldClient {
     /// Prepares a claim on the lock `name`, without a request.
     public HoldClaim claim(String name) {
         return new HoldClaim(this, name);
+    }
+
+    /// Runs a task that may wait for an arbiter.
+    public void start(String name, Runnable task) {
+        background.start(name, task);
+    }
+
+    /// Gives up all holds and places in line, and waits for their releases.
+    public void giveUpAll() {
+        List<HoldClaim> all;
+        lock.lock();
+        try {
+            all = List.copyOf(claims.values());
+            all.forEach(HoldClaim::giveUp);
+        } finally {
+            lock.unlock();
+        }
+        all.forEach(HoldClaim::lose);
     }
 
     long nanos() {

@@ -4,7 +4,10 @@ import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.LockCells;
 import io.leasehold.lease.internal.names.ReservedNames;
+import io.leasehold.structures.internal.client.earlier.leased.LeasedLock;
 import io.leasehold.structures.internal.client.holds.HoldClaim;
+import io.leasehold.structures.internal.client.holds.LockNode;
+import io.leasehold.structures.internal.client.holds.NodeHold;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -41,9 +44,40 @@ final class NodeAcquisition {
     /// Tries to begin a hold, for up to `timeout` and a short time at most: on the cluster's lock if `session` is of a cluster, and
     /// otherwise on its node's own.
     Optional<NodeHold> attempt(Session session, Duration timeout) {
-        Session part = session.isOfCluster() ? lockNodeOf(session) : session.successor(Duration.ZERO);
-        if (!part.offersHolds() || !LockCells.fitsMachine(name, session.isOfCluster())) {
-            return attemptByLeases(session, timeout).map(NodeHold.class::cast);
+        Session now = session.successor(Duration.ZERO);
+        if (!session.isOfCluster()) {
+            return attemptAt(session, now, timeout);
+        }
+        Session presumed = LockNode.presumed(now);
+        if (presumed == null || !hasMachine(presumed, true)) {
+            return attemptAt(session, lockNodeOf(now), timeout);
+        }
+        Runnable check = LockNode.beginCheck(opener.session(), now, opener.pacing());
+        Optional<NodeHold> begun = Optional.empty();
+        boolean isConfirmed = false;
+        try {
+            try {
+                begun = attemptAt(session, presumed, timeout);
+            } finally {
+                check.run();
+            }
+            isConfirmed = now.roster().lockNode() == presumed.nodes().getFirst();
+        } finally {
+            if (!isConfirmed) {
+                begun.ifPresent(NodeHold::lose);
+            }
+        }
+        return isConfirmed ? begun : attemptAt(session, lockNodeOf(now), timeout);
+    }
+
+    /// This is the one choice between the machine and the leases of earlier nodes. A client without a term takes leases anywhere.
+    private boolean hasMachine(Session part, boolean isOfCluster) {
+        return part.offersHolds() && opener.holdTermMillis() > 0 && LockCells.fitsMachine(name, isOfCluster);
+    }
+
+    private Optional<NodeHold> attemptAt(Session session, Session part, Duration timeout) {
+        if (!hasMachine(part, session.isOfCluster())) {
+            return leased().attempt(session, timeout);
         }
         NodeArbiter arbiter = NodeArbiter.of(opener, session, part, wallClock);
         boolean isKnownTaken = arbiter.equals(takenAt) && !timeout.isPositive();
@@ -53,14 +87,13 @@ final class NodeAcquisition {
     }
 
     private Session lockNodeOf(Session cluster) {
-        Session now = cluster.successor(Duration.ZERO);
-        Session part = LockNode.of(opener.session(), now, opener.pacing());
+        Session part = LockNode.of(opener.session(), cluster, opener.pacing());
         if (part != null) {
             return part;
         }
         // The lookup asks all registrars, which may know that the node has left.
-        boolean _ = Opener.has(now, AccessPolicy.Kind.NAMED, ReservedNames.LOCK_PREFIX + name);
-        return now.on(now.roster().lockNode());
+        boolean _ = Opener.has(cluster, AccessPolicy.Kind.NAMED, ReservedNames.LOCK_PREFIX + name);
+        return cluster.on(cluster.roster().lockNode());
     }
 
     private String what() {
@@ -70,7 +103,7 @@ final class NodeAcquisition {
     private Optional<NodeHold> attempt(NodeArbiter arbiter, Duration timeout, RetryDeadline deadline) {
         HoldClaim claim = claimAt(arbiter);
         return claim != null && claim.attempt(timeout, deadline) && handOut(arbiter)
-                ? Optional.of(new ClaimedHold(claim, !arbiter.hasSeenPeers())) : Optional.empty();
+                ? Optional.of(new ClaimedHold(claim, arbiter, !arbiter.hasSeenPeers())) : Optional.empty();
     }
 
     private synchronized @Nullable HoldClaim claimAt(NodeArbiter arbiter) {
@@ -82,17 +115,15 @@ final class NodeAcquisition {
         return claims.remove(arbiter) != null;
     }
 
-    Optional<LeasedLockHold> attemptByLeases(Session session, Duration timeout) {
-        return WaitLimit.of(opener.session()).attempt(timeout,
-                wait -> LeasedLockHold.begin(session.successor(Duration.ZERO), ReservedNames.LOCK_PREFIX + name, wait, wallClock,
-                        opener.pacing()));
+    LeasedLock leased() {
+        return new LeasedLock(opener, name, wallClock);
     }
 
     /// Takes a connected node's own lock if it is free, and waits up to `timeoutNanos` for the one response.
     Optional<NodeHold> beginIfFree(Session node, long timeoutNanos) {
         Session part = node.successor(Duration.ZERO);
-        if (!part.offersHolds() || !LockCells.fitsMachine(name, false)) {
-            return LeasedLockHold.beginIfFree(part, ReservedNames.LOCK_PREFIX + name, timeoutNanos, wallClock).map(NodeHold.class::cast);
+        if (!hasMachine(part, false)) {
+            return leased().beginIfFree(part, timeoutNanos);
         }
         NodeArbiter arbiter = NodeArbiter.of(opener, node, part, wallClock);
         Optional<NodeHold> begun =

@@ -27,6 +27,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +48,9 @@ final class NodeArbiter implements Arbiter {
     private final long epoch;
     private final AtomicBoolean isComparing = new AtomicBoolean();
     private final LongSupplier clock;
+    @SuppressWarnings("FieldCanBeLocal") // The session refers to it weakly.
+    private final Runnable beforeClose;
+    private final Set<Runnable> awaitingPeers = ConcurrentHashMap.newKeySet();
     private volatile Way way;
     private volatile @Nullable Shared shared;
     private volatile boolean hasSeenPeers;
@@ -73,6 +77,8 @@ final class NodeArbiter implements Arbiter {
         this.epoch = epoch;
         clock = opener.pacing().clock();
         client = new HoldClient(this, opener.holdTermMillis(), opener.pacing());
+        beforeClose = client::giveUpAll;
+        way.session.beforeClose(beforeClose);
     }
 
     /// The one that all locks of a client share at the node of `part`.
@@ -90,6 +96,21 @@ final class NodeArbiter implements Arbiter {
     /// Whether any response so far has said that the node knows of a cluster.
     boolean hasSeenPeers() {
         return hasSeenPeers;
+    }
+
+    /// See [io.leasehold.structures.internal.client.holds.NodeHold#whenAmongPeers].
+    Runnable whenAmongPeers(Runnable action) {
+        awaitingPeers.add(action);
+        return () -> awaitingPeers.remove(action);
+    }
+
+    private void notePeers() {
+        hasSeenPeers = true;
+        for (Runnable action : awaitingPeers) {
+            if (awaitingPeers.remove(action)) {
+                client.start("leasehold-lock-join", action);
+            }
+        }
     }
 
     @Override
@@ -200,7 +221,7 @@ final class NodeArbiter implements Arbiter {
         String detail = decided.response() != null ? "" : "node " + node + ": " + decided.detail();
         switch (decided.code()) {
             case HoldCalls.ALONE -> { }
-            case HoldCalls.AMONG_PEERS -> hasSeenPeers = true;
+            case HoldCalls.AMONG_PEERS -> notePeers();
             case HoldCalls.DENIED -> throw AccessDeniedException.of(detail, null);
             case HoldCalls.NOT_IN_CHARGE -> throw NodeRestartedException.of(detail);
             case HoldCalls.UNDECIDED -> throw NodeUnavailableException.of(detail, null);

@@ -6,6 +6,7 @@ import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.client.holds.Hold;
+import io.leasehold.structures.internal.client.holds.NodeHold;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Retry;
@@ -25,6 +26,7 @@ public final class VolatileAcquisition {
     private final Opener opener;
     private final String name;
     private final TimeLimit outageLimit;
+    private final InstantSource wallClock;
     private final Runnable requireOpen;
     private final NodeAcquisition atNode;
 
@@ -32,6 +34,7 @@ public final class VolatileAcquisition {
         this.opener = opener;
         this.name = name;
         this.outageLimit = outageLimit;
+        this.wallClock = wallClock;
         this.requireOpen = requireOpen;
         atNode = new NodeAcquisition(opener, name, outageLimit, wallClock);
     }
@@ -49,9 +52,10 @@ public final class VolatileAcquisition {
                 return null;
             }
             if (!mustBeAlone || (begun.hasFoundNodeAlone() && own.isReady(true))) {
-                return Begun.done(Optional.of(begun));
+                return Begun.done(Optional.of(mustBeAlone ? lone(begun) : begun));
             }
-            Supplier<@Nullable Optional<? extends Hold>> kept = () -> keepIfAlone(begun, Stake::isLeft) ? Optional.of(begun) : null;
+            Supplier<@Nullable Optional<? extends Hold>> kept =
+                    () -> keepIfAlone(begun, Stake::isLeft) ? Optional.of(lone(begun)) : null;
             return new Begun<>(false, false, kept);
         } catch (LeaseException _) {
             // The full attempt knows which failures pass.
@@ -71,7 +75,7 @@ public final class VolatileAcquisition {
         if (!persistently(isCancelled, () -> Optional.of(own.hadPeers())).orElse(false)) {
             Optional<NodeHold> alone = attemptUnreplicated(opener, timeout, isCancelled);
             if (alone.isEmpty() || keepIfAlone(alone.get(), isCancelled)) {
-                return alone;
+                return alone.map(this::lone);
             }
         }
         return isCancelled.getAsBoolean() ? Optional.empty() : opener.cluster().flatMap(all -> attemptInCluster(all,
@@ -93,6 +97,17 @@ public final class VolatileAcquisition {
                 begun.end();
             }
         }
+    }
+
+    private Hold lone(NodeHold begun) {
+        return LoneHold.of(begun, () -> {
+            VolatileAcquisition later = new VolatileAcquisition(opener, name, outageLimit, wallClock, requireOpen);
+            try {
+                return opener.cluster().flatMap(all -> later.attemptUnreplicated(all, Duration.ZERO, () -> !begun.isKept()));
+            } finally {
+                later.abandon();
+            }
+        });
     }
 
     /// Takes the own locks of `nodes`, in that order, and then the cluster's.
@@ -141,8 +156,8 @@ public final class VolatileAcquisition {
     }
 
     /// Makes an attempt at the lock that a client of 0.2.0 takes at a durable node.
-    public Optional<LeasedLockHold> attemptByLeases(Duration timeout, BooleanSupplier isCancelled) {
-        return persistently(isCancelled, () -> atNode.attemptByLeases(opener.session(), timeout));
+    public Optional<NodeHold> attemptByLeases(Duration timeout, BooleanSupplier isCancelled) {
+        return persistently(isCancelled, () -> atNode.leased().attempt(opener.session(), timeout));
     }
 
     /// See [NodeAcquisition#abandon].

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.lock;
+package io.leasehold.structures.internal.client.earlier.leased;
 
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.AccessDeniedException;
@@ -19,6 +19,8 @@ import io.leasehold.rdma.internal.shared.Notice;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Workers;
 import io.leasehold.structures.internal.client.async.HoldTimer;
+import io.leasehold.structures.internal.client.holds.LockNode;
+import io.leasehold.structures.internal.client.holds.NodeHold;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package io.leasehold.structures.internal.client.lock;
+package io.leasehold.structures.internal.client.earlier.leased;
 
 import com.google.common.collect.Comparators;
 import com.google.common.collect.MapMaker;
@@ -14,7 +14,7 @@ import java.util.function.Function;
 ///
 /// A session has only 24 places for requests that the node may hold back. If waiters took them all, the holders and all structures of that
 /// session would queue behind them for each lease.
-public final class WaitLimit {
+final class WaitLimit {
     private static final int WAITERS_MAX = 8;
     private static final ConcurrentMap<Session, WaitLimit> OF_SESSION = new MapMaker().weakKeys().makeMap();
 
@@ -23,14 +23,14 @@ public final class WaitLimit {
     private WaitLimit() {
     }
 
-    public static WaitLimit of(Session session) {
+    static WaitLimit of(Session session) {
         return OF_SESSION.computeIfAbsent(session, _ -> new WaitLimit());
     }
 
     /// Tries to begin a hold, for up to `timeout` and a short time at most.
     ///
     /// @param begin asks the node, and waits there for the given time
-    public Optional<LeasedLockHold> attempt(Duration timeout, Function<Duration, Optional<LeasedLockHold>> begin) {
+    Optional<LeasedLockHold> attempt(Duration timeout, Function<Duration, Optional<LeasedLockHold>> begin) {
         if (Uninterruptibles.tryAcquireUninterruptibly(places, Duration.ZERO)) {
             return withPlace(timeout, begin);
         }
