@@ -76,11 +76,12 @@ final class Catalogue {
             return Stream.concat(entries.stream(), inherited.stream()).toList();
         }
 
-        /// The words that are set, the one with the best claim first.
+        /// The words that are set, the one with the best claim first. One that a move has replaced at any registrar has no claim.
         List<Long> words() {
             List<Long> all = all().stream().map(Entry::word).filter(word -> word != 0).toList();
-            return all.stream().distinct().sorted(Comparator.comparing(this::isAgreed)
-                    .thenComparing(word -> Collections.frequency(all, word))).toList().reversed();
+            return all.stream().distinct().filter(word -> all.stream().noneMatch(later -> ReservedNames.hasMovedFrom(later, word)))
+                    .sorted(Comparator.comparing(this::isAgreed).thenComparing(word -> Collections.frequency(all, word))).toList()
+                    .reversed();
         }
 
         boolean isAgreed(long word) {

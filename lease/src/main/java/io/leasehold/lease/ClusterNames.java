@@ -148,7 +148,8 @@ final class ClusterNames {
             if (removal.isDestroyed()) {
                 sweepParts(kind, name, removal.word());
             }
-            boolean isFree = free(kind, name, removal.isDestroyed() ? kind.destroy : destroy, word -> word == removal.word());
+            boolean isFree = free(kind, name, removal.isDestroyed() ? kind.destroy : destroy,
+                    word -> ReservedNames.isSameStructure(word, removal.word()));
             if (!isFree && !removal.isDestroyed()) {
                 throw ClusterRemoval.anotherLifeStays(name);
             }
@@ -165,6 +166,42 @@ final class ClusterNames {
     /// See [Session#register].
     String register(Kind<?> kind, String name) {
         return ReservedNames.local(name, settle(kind, name, null).word);
+    }
+
+    /// See [Session#followMove].
+    <T> @Nullable T followMove(Kind<T> kind, String local, long told) {
+        String name = ReservedNames.withoutSuffixes(local);
+        for (long passed = ReservedNames.wordOf(0, local);;) {
+            Catalogue.Poll poll = catalogue.poll(Catalogue.key(kind.name, name));
+            long latest = Stream.concat(poll.words().stream(), Stream.of(told))
+                    .reduce(passed, (best, word) -> ReservedNames.hasMovedFrom(word, best) ? word : best);
+            if (latest == passed) {
+                catalogue.requireEnough(poll);
+                return null;
+            }
+            try {
+                if (!nodes.roster().hasLeft(Catalogue.node(latest))) {
+                    return kind.open.apply(parts.apply(Catalogue.node(latest)), ReservedNames.local(name, latest));
+                }
+            } catch (NoSuchNameException _) {
+                // It has moved on, or is gone.
+            }
+            passed = latest;
+        }
+    }
+
+    /// See [Session#registerMove].
+    boolean registerMove(Kind<?> kind, String name, long word) {
+        String key = Catalogue.key(kind.name, name);
+        for (Catalogue.Entry entry : catalogue.poll(key).all()) {
+            if (ReservedNames.hasMovedFrom(word, entry.word())) {
+                boolean _ = catalogue.swap(entry, word);
+            }
+        }
+        String _ = register(kind, name);
+        Catalogue.Poll poll = catalogue.poll(key);
+        return poll.entries().size() == poll.registrars().stream().filter(nodes.numbers()::contains).count()
+                && poll.all().stream().noneMatch(entry -> ReservedNames.hasMovedFrom(word, entry.word()));
     }
 
     private record Found<T>(long word, Place place, T thing) {
@@ -374,15 +411,18 @@ final class ClusterNames {
             if (node != Catalogue.node(word)) {
                 sweep(kind, node, local);
             }
-            piecesAt(node, local).forEach(piece -> sweep(kind, node, piece));
+            piecesAt(node, name, word).forEach(piece -> sweep(kind, node, piece));
         }
     }
 
-    private List<String> piecesAt(int node, String local) {
+    /// It includes the heaps that moves have made or left.
+    private List<String> piecesAt(int node, String name, long word) {
+        String local = ReservedNames.local(name, word);
         try {
             return !nodes.seemsWell(node) || !nodes.roster().offersMoves(node) ? List.of() : parts.apply(node).names().stream()
                     .filter(entry -> entry.kind() == AccessPolicy.Kind.HEAP).map(NameEntry::name)
-                    .filter(other -> ReservedNames.ownerOf(other).filter(local::equals).isPresent()).toList();
+                    .filter(other -> ReservedNames.ownerOf(other).filter(local::equals).isPresent()
+                            || (!other.equals(local) && ReservedNames.isHeapOf(other, name, word))).toList();
         } catch (LeaseException e) {
             LOG.log(System.Logger.Level.DEBUG, "node " + node + " may keep pieces of '" + local + "'", e);
             return List.of();

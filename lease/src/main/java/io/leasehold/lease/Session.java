@@ -20,6 +20,7 @@ import io.leasehold.lease.internal.ledger.HeapReport;
 import io.leasehold.lease.internal.names.Clients;
 import io.leasehold.lease.internal.names.FoundLock;
 import io.leasehold.lease.internal.names.Inquiry;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.lease.internal.node.memory.PoolSize;
 import io.leasehold.lease.internal.protocol.ControlMessage.DestroyHeap;
@@ -405,6 +406,23 @@ public final class Session implements AutoCloseable {
             throw new IllegalStateException("only a cluster has registrars");
         }
         return names.register(kind == AccessPolicy.Kind.HEAP ? heaps(0) : named(name, 0), name);
+    }
+
+    /// Opens the heap to which the cluster's heap `local` has moved; `null` if it has not moved, or is gone.
+    ///
+    /// @param told the word that its last node has named, which the registrars may not have yet; or 0
+    /// @throws NodeUnavailableException if too few registrars respond, or the new node does not
+    /// @hidden
+    @InternalApi
+    public @Nullable RemoteHeap followMove(String local, long told) {
+        return names == null || !ReservedNames.isLikePart(local) ? null : names.followMove(heaps(0), local, told);
+    }
+
+    /// Has the registrars lead a name to the heap that it has moved to, and returns whether none of them leads to an earlier one any more.
+    /// @hidden
+    @InternalApi
+    public boolean registerMove(String name, long word) {
+        return Objects.requireNonNull(names).registerMove(heaps(0), name, word);
     }
 
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.

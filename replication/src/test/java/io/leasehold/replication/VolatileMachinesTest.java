@@ -17,6 +17,8 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.rdma.DeviceOptions;
+import io.leasehold.rdma.Link;
 import io.leasehold.replication.Ledger.Step;
 import io.leasehold.replication.Ledger.Verb;
 import io.leasehold.rig.TestCluster;
@@ -31,6 +33,7 @@ import io.leasehold.structures.ReplicatedObject;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.LockStep;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,12 +41,18 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Sorted maps and objects without replicas. `StructureContractTest` has what they share with all kinds.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -173,6 +182,76 @@ final class VolatileMachinesTest {
             assertThat(ledger.apply(Step.of(Verb.READ, 0))).isZero();
             assertThatThrownBy(stranger.sortedMap("map", KeyOrder.INT, Codec.BYTES)::open).isInstanceOf(AccessDeniedException.class);
         }
+    }
+
+    @Test
+    void anOperationOfAUsersTypeTakesOneRoundTrip() throws Exception {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20)); LockStep steps = new LockStep(node.address().port());
+                Session session = Session.connect(steps.list(), SessionOptions.defaults().withDevice(DeviceOptions.soft()
+                        .withLinks(Link.TCP)));
+                Leasehold client = Leasehold.on(session)) {
+            ReplicatedObject<Step, Long> object = client.object("ledger", LEDGER).open();
+            for (Step step : List.of(Step.of(Verb.MIX, 0), Step.of(Verb.READ, 0))) {
+                assertThat(steps.fewest(1, () -> object.apply(step), () -> object.apply(step)).roundTrips()).isOne();
+            }
+        }
+    }
+
+    /// A kind's change that takes more memory for each number, and how many of those it holds.
+    private record Growing(IntConsumer add, LongSupplier size) {
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"work queue", "sorted map", "priority queue", "graph"})
+    void aFullMachineRefusesWithoutEffect_keepsAll_andGoesOnWhenThereIsRoom(String kind) {
+        AccessPolicy policy = new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return true;
+            }
+
+            @Override
+            public Quota quota(String principal) {
+                return new Quota(2 << 20, 10, 1000);
+            }
+        };
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(64 << 20).withPolicy(policy)); Leasehold shop = connect(node, "s")) {
+            Growing it = growing(shop, kind);
+            shop.workQueue("ballast", Codec.BYTES).open().add(new byte[1 << 20]);
+            AtomicInteger added = new AtomicInteger();
+
+            assertThatThrownBy(() -> IntStream.range(0, 10_000).forEach(number -> {
+                it.add.accept(number);
+                added.incrementAndGet();
+            })).isInstanceOfSatisfying(CapacityException.class, e -> assertThat(e.effect()).isEqualTo(LeaseException.Effect.NONE));
+
+            assertThat(it.size.getAsLong()).isPositive().isEqualTo(added.get());
+            assertThat(shop.destroy("ballast")).isTrue();
+            it.add.accept(added.get());
+            assertThat(it.size.getAsLong()).isEqualTo(added.get() + 1);
+        }
+    }
+
+    private static Growing growing(Leasehold client, String kind) {
+        IntFunction<String> text = number -> "x".repeat(900) + number;
+        return switch (kind) {
+            case "work queue" -> {
+                var queue = client.workQueue("it", Codec.UTF_8).open();
+                yield new Growing(number -> queue.add(text.apply(number)), () -> queue.counts().total());
+            }
+            case "sorted map" -> {
+                var map = client.sortedMap("it", KeyOrder.INT, Codec.UTF_8).open();
+                yield new Growing(number -> map.put(number, text.apply(number)), map::size);
+            }
+            case "priority queue" -> {
+                var queue = client.priorityQueue("it", Codec.UTF_8).open();
+                yield new Growing(number -> queue.insert(text.apply(number), 1), queue::size);
+            }
+            default -> {
+                var graph = client.graph("it", Codec.UTF_8).open();
+                yield new Growing(number -> graph.addEdge("", text.apply(number)), graph::edgeCount);
+            }
+        };
     }
 
     private static Leasehold connect(MemoryNode node, String principal) {

@@ -3,7 +3,8 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.internal.resident.RenewalMark;
-import io.leasehold.structures.internal.client.work.WorkStore;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
+import io.leasehold.structures.internal.client.work.WorkQueueType;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.protocol.work.Element;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Job<E> {
     private static final System.Logger LOG = System.getLogger(Job.class.getName());
 
-    final WorkStore.Target queue;
+    final MachineStore.Life queue;
     final Element element;
     private final Codec<E> codec;
     private final long id;
@@ -33,7 +34,7 @@ public final class Job<E> {
     private final @Nullable String reason;
     private volatile boolean isSettled;
 
-    Job(WorkStore.Target queue, Codec<E> codec, WorkResult.Found found, long receipt, @Nullable String reason) {
+    Job(MachineStore.Life queue, Codec<E> codec, WorkResult.Found found, long receipt, @Nullable String reason) {
         this.reason = reason;
         this.queue = queue;
         this.codec = codec;
@@ -131,7 +132,7 @@ public final class Job<E> {
         WorkOperation explained = new WorkOperation.Explain(step(verdict, delayMicros), Element.reasonOf(why));
         isSettled = true;
         try {
-            if (queue.run(explained, true) instanceof WorkResult.Done(int count)) {
+            if (WorkQueueType.run(queue, explained, true) instanceof WorkResult.Done(int count)) {
                 return count > 0;
             }
         } catch (CapacityException | UnsupportedOperationException _) {
@@ -146,7 +147,7 @@ public final class Job<E> {
     }
 
     private boolean run(WorkOperation.Settle step) {
-        return ((WorkResult.Done) queue.run(step, true)).count() > 0;
+        return ((WorkResult.Done) WorkQueueType.run(queue, step, true)).count() > 0;
     }
 
     /// Whether the consumer has begun to give the delivery up.

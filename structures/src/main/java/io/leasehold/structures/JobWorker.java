@@ -6,7 +6,8 @@ import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
-import io.leasehold.structures.internal.client.work.WorkStore;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
+import io.leasehold.structures.internal.client.work.WorkQueueType;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Rejections;
@@ -49,7 +50,7 @@ public final class JobWorker implements AutoCloseable {
 
     private final String name;
     private final int threads;
-    private final WorkStore store;
+    private final MachineStore store;
     private final Pacing pacing;
     private final Semaphore free;
     private final Set<Run> running = ConcurrentHashMap.newKeySet();
@@ -71,14 +72,14 @@ public final class JobWorker implements AutoCloseable {
         void handle(Job<E> job) throws Exception;
     }
 
-    JobWorker(String name, int threads, WorkStore store, Pacing pacing) {
+    JobWorker(String name, int threads, MachineStore store, Pacing pacing) {
         this.name = name;
         this.threads = threads;
         this.store = store;
         this.pacing = pacing;
         free = new Semaphore(threads);
         shapeNanos = pacing.clock().getAsLong();
-        shape = store.shape();
+        shape = WorkQueueType.shapeOf(store);
     }
 
     <E> void start(RemoteWorkQueue<E> queue, Handler<E> handler) {
@@ -137,7 +138,7 @@ public final class JobWorker implements AutoCloseable {
             // Another client may have shortened the visibility timeout.
             if (!jobs.isEmpty() && pacing.clock().getAsLong() - shapeNanos > SECOND_NANOS) {
                 shapeNanos = pacing.clock().getAsLong();
-                shape = store.shape();
+                shape = WorkQueueType.shapeOf(store);
             }
         } catch (LeaseException e) {
             if (e instanceof NoSuchNameException || e instanceof NodeRestartedException || Rejections.isOfPolicy(e)) {

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Moves the partitions of a cluster's unreplicated maps, for the commands `rebalance` and `drain`. Either can be interrupted and repeated.
+/// Moves a cluster's unreplicated partitions and machines, for `rebalance` and `drain`. Either can be interrupted and repeated.
 /// @hidden
 @InternalApi
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
@@ -157,9 +157,11 @@ public final class Partitions {
             Balancer balancer = awaitMovable(node, discard);
             List<String> unmoved = new ArrayList<>(balancer.unmoved(node, discard));
             unmoved.addAll(discard ? List.of() : balancer.immovable(node));
+            unmoved.addAll(discard ? List.of() : balancer.machinesAt(node));
             Preconditions.checkState(unmoved.isEmpty() || rounds < ROUNDS_MAX, "node %s still holds parts of %s. Try again when no other"
                     + " command is moving them; if their partitions were lost, give them up by --discard", node, unmoved);
             balancer.empty(node);
+            balancer.emptyOfMachines(node, discard);
             if (unmoved.isEmpty()) {
                 return;
             }
@@ -176,8 +178,8 @@ public final class Partitions {
             balancer = survey(node);
             immovable.retainAll(balancer.immovable(node));
         }
-        Preconditions.checkState(discard || immovable.isEmpty(), "node %s holds %s, and only partitioned maps and replicated structures can"
-                + " move. Dump and destroy those, and restore them afterwards; or give them up by --discard", node, immovable);
+        Preconditions.checkState(discard || immovable.isEmpty(), "node %s holds %s, which cannot move. Dump and destroy those, and"
+                + " restore them afterwards; or give them up by --discard", node, immovable);
         return balancer;
     }
 

@@ -7,15 +7,17 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.client.queue.Blocking;
+import io.leasehold.structures.internal.client.work.WorkLine;
 import io.leasehold.structures.internal.client.work.WorkQueueType;
-import io.leasehold.structures.internal.client.work.WorkStore;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.work.Element;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.retry.Durations;
 import io.leasehold.structures.internal.retry.FailOver;
@@ -51,8 +53,10 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class RemoteWorkQueue<E> implements RemoteStructure {
     private final String name;
-    private final Share<WorkStore> store;
+    private final Share<MachineStore> store;
     private final Codec<E> codec;
+    private final WorkLine liveLine;
+    private final WorkLine deadLine;
     private final Blocking consumers;
     private final Blocking deadLetterConsumers;
     private final TimedCalls receipts;
@@ -99,7 +103,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         }
     }
 
-    RemoteWorkQueue(String name, Share<WorkStore> store, Codec<E> codec, Pacing pacing, Duration timeout, LongSupplier graceNanos) {
+    RemoteWorkQueue(String name, Share<MachineStore> store, Codec<E> codec, Pacing pacing, Duration timeout, LongSupplier graceNanos) {
         handleTimeout = timeout;
         this.pacing = pacing;
         this.name = name;
@@ -107,9 +111,10 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         this.codec = codec;
         receipts = new TimedCalls("receiving from work queue '" + name + "'", Threads.task("leasehold-attempt"),
                 new FailOver(pacing.clock(), timeout), graceNanos);
-        WorkStore opened = store.get();
-        consumers = Blocking.parking(pacing.clock(), () -> opened.watch(false), Long.MAX_VALUE);
-        deadLetterConsumers = Blocking.parking(pacing.clock(), () -> opened.watch(true), Long.MAX_VALUE);
+        liveLine = new WorkLine(store.get(), false);
+        deadLine = new WorkLine(store.get(), true);
+        consumers = Blocking.parking(pacing.clock(), liveLine::watch, Long.MAX_VALUE);
+        deadLetterConsumers = Blocking.parking(pacing.clock(), deadLine::watch, Long.MAX_VALUE);
     }
 
     /// The counts of the unreplicated queues at the client's one node, and of those in the groups that it leads, for its metrics.
@@ -147,14 +152,14 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     /// @throws UnsupportedOperationException if a node is of 0.3.0
     public long submit(E value, Duration delay) {
         Element element = new Element(WorkShape.micros(delay), 0, false, ArrayCodec.encode(codec, Objects.requireNonNull(value, "value")));
-        return ((WorkResult.Added) store.get().apply(queue -> add(queue, new WorkOperation.Submit(List.of(element)), 0, 1))).firstId();
+        return ((WorkResult.Added) store.get().onLife(queue -> add(queue, new WorkOperation.Submit(List.of(element)), 0, 1))).firstId();
     }
 
     /// Removes the job or the dead letter with this [id][Job#id]. It returns false if there is none, or a consumer holds it.
     ///
     /// @throws UnsupportedOperationException if a node is of 0.3.0
     public boolean cancel(long id) {
-        return ((WorkResult.Done) store.get().apply(queue -> queue.run(new WorkOperation.Cancel(id), true))).count() > 0;
+        return ((WorkResult.Done) store.get().onLife(queue -> run(queue, new WorkOperation.Cancel(id)))).count() > 0;
     }
 
     /// As [#addAll(Collection, Duration)], without a delay.
@@ -170,7 +175,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     }
 
     void addElements(List<Element> elements) {
-        store.get().apply(queue -> BulkChange.run(bulk -> {
+        store.get().onLife(queue -> BulkChange.run(bulk -> {
             int added = 0;
             while (added < elements.size()) {
                 List<Element> batch = Operation.firstBatch(elements.subList(added, elements.size()),
@@ -184,15 +189,27 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         }));
     }
 
-    private WorkResult add(WorkStore.Target queue, WorkOperation addition, int added, int all) {
-        WorkResult result = queue.run(addition, true);
+    private WorkResult add(MachineStore.Life queue, WorkOperation addition, int added, int all) {
+        WorkResult result;
+        try {
+            result = run(queue, addition);
+        } catch (CapacityException e) {
+            throw CapacityException.of(took(added, all) + e.getMessage());
+        }
         if (result instanceof WorkResult.Full(boolean isAtCapacity)) {
-            throw CapacityException.of("work queue '" + name + "' took " + added + " of " + all + " jobs: "
-                    + (isAtCapacity ? "more would exceed its capacity, which includes dead letters"
-                            : "its node's Java heap has no room for it; acknowledge jobs and dead letters, or raise the least of the"
-                                    + " node's -Xmx, its --memory and the creator's quota"));
+            throw CapacityException.of(took(added, all) + (isAtCapacity ? "more would exceed its capacity, which includes dead letters"
+                    : "its node's Java heap has no room for it; acknowledge jobs and dead letters, or raise the least of the"
+                            + " node's -Xmx, its --memory and the creator's quota"));
         }
         return result;
+    }
+
+    private String took(int added, int all) {
+        return "work queue '" + name + "' took " + added + " of " + all + " jobs: ";
+    }
+
+    private static WorkResult run(MachineStore.Life queue, WorkOperation operation) {
+        return WorkQueueType.run(queue, operation, true);
     }
 
     /// Starts a worker that passes jobs to `handler`, on up to `threads` threads at once. Closing this handle [closes][JobWorker#close] it.
@@ -227,13 +244,16 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
 
     private List<Job<E>> await(Blocking line, WorkOperation.Receive receive, Duration timeout) throws InterruptedException {
         long timeoutNanos = Durations.nanos(timeout);
+        WorkLine jobLine = receive.isDead() ? deadLine : liveLine;
         TimedCalls.Call call = receipts.begin(timeoutNanos, Thread.currentThread()::isInterrupted);
         List<Job<E>> received = line.await(timeoutNanos, () -> {
             try {
                 // Dead letters need another request for their reasons.
                 List<Job<E>> jobs = call.isOverrun() ? List.of() : call.take(
-                        () -> receive.isDead() ? null : store.get().begin(receive, this::jobsIn),
-                        () -> store.get().apply(queue -> jobsIn(queue, queue.run(receive, timeoutNanos == 0))), this::giveBack, List::of);
+                        () -> receive.isDead() ? null : store.get().tryBegin(receive,
+                                (queue, result) -> jobsIn(jobLine, queue, Decoder.read(result, WorkResult::decode))),
+                        () -> store.get().onLife(queue -> jobsIn(jobLine, queue, WorkQueueType.run(queue, receive, timeoutNanos == 0))),
+                        this::giveBack, List::of);
                 return jobs.isEmpty() ? null : jobs;
             } catch (OutcomeUnknownException e) {
                 if (call.leftNanos() <= 0) {
@@ -246,8 +266,9 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         return received == null ? List.of() : received;
     }
 
-    private List<Job<E>> jobsIn(WorkStore.Target queue, WorkResult result) {
-        return result instanceof WorkResult.Received some ? jobsOf(queue, queue.forReceived(), some.jobs(), some.receipt()) : List.of();
+    private List<Job<E>> jobsIn(WorkLine line, MachineStore.Life queue, WorkResult result) {
+        line.note(result);
+        return result instanceof WorkResult.Received some ? jobsOf(queue, queue.sinceLast(), some.jobs(), some.receipt()) : List.of();
     }
 
     /// A redrive takes a first delivery back, which a release would count.
@@ -255,12 +276,12 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         if (!jobs.isEmpty()) {
             Job<E> first = jobs.getFirst();
             boolean areNew = jobs.stream().allMatch(job -> job.deliveries() == 1 && !job.isDeadLetter());
-            WorkResult _ = first.queue.run(new WorkOperation.Settle(areNew ? WorkOperation.Verdict.REDRIVE : WorkOperation.Verdict.RELEASE,
-                    0, jobs.stream().map(Job::receipt).toList()), true);
+            WorkResult _ = run(first.queue, new WorkOperation.Settle(
+                    areNew ? WorkOperation.Verdict.REDRIVE : WorkOperation.Verdict.RELEASE, 0, jobs.stream().map(Job::receipt).toList()));
         }
     }
 
-    private List<Job<E>> jobsOf(WorkStore.Target queue, WorkStore.Target settling, List<WorkResult.Found> found, long receipt) {
+    private List<Job<E>> jobsOf(MachineStore.Life queue, MachineStore.Life settling, List<WorkResult.Found> found, long receipt) {
         List<Long> dead = found.stream().filter(one -> one.element().isDead()).map(WorkResult.Found::id).toList();
         WorkResult.Reasons told = dead.isEmpty() ? null : reasonsOf(queue, dead);
         Iterator<String> reasons = told == null ? Collections.emptyIterator() : told.reasons().iterator();
@@ -277,9 +298,9 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
         return jobs;
     }
 
-    private static WorkResult.@Nullable Reasons reasonsOf(WorkStore.Target queue, List<Long> ids) {
+    private static WorkResult.@Nullable Reasons reasonsOf(MachineStore.Life queue, List<Long> ids) {
         try {
-            return (WorkResult.Reasons) queue.run(new WorkOperation.Reasons(ids), true);
+            return (WorkResult.Reasons) run(queue, new WorkOperation.Reasons(ids));
         } catch (UnsupportedOperationException _) {
             return null;
         }
@@ -287,13 +308,13 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
 
     /// Acknowledges jobs with one round trip for every 1,024, and returns how many of them their consumer still held.
     public int acknowledgeAll(Collection<Job<E>> jobs) {
-        WorkStore _ = store.get();
-        Map<WorkStore.Target, List<WorkOperation.Receipt>> byQueue =
+        MachineStore _ = store.get();
+        Map<MachineStore.Life, List<WorkOperation.Receipt>> byQueue =
                 jobs.stream().collect(Collectors.groupingBy(job -> job.queue, Collectors.mapping(Job::receipt, Collectors.toList())));
         return (int) BulkChange.run(bulk -> byQueue.forEach((queue, receipts) -> {
             for (List<WorkOperation.Receipt> batch : Lists.partition(receipts, WorkOperation.BATCH_MAX)) {
                 WorkOperation settle = new WorkOperation.Settle(WorkOperation.Verdict.ACKNOWLEDGE, 0, batch);
-                bulk.note(((WorkResult.Done) queue.run(settle, true)).count());
+                bulk.note(((WorkResult.Done) run(queue, settle)).count());
             }
         }));
     }
@@ -310,7 +331,7 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     }
 
     private Stream<Job<E>> browse(boolean isDeadOnly) {
-        return store.get().apply(queue -> pages(queue, 0, Long.MAX_VALUE, (from, to) -> new WorkOperation.Browse(isDeadOnly, from, to))
+        return store.get().onLife(queue -> pages(queue, 0, Long.MAX_VALUE, (from, to) -> new WorkOperation.Browse(isDeadOnly, from, to))
                 .flatMap(page -> jobsOf(queue, queue, page.jobs(), 0).stream()));
     }
 
@@ -325,19 +346,19 @@ public final class RemoteWorkQueue<E> implements RemoteStructure {
     }
 
     private long redriveRange(long from, long to) {
-        return store.get().apply(queue -> BulkChange.run(
+        return store.get().onLife(queue -> BulkChange.run(
                 bulk -> pages(queue, from, to, WorkOperation.Redrive::new).forEach(page -> bulk.note(page.count()))));
     }
 
-    private static Stream<WorkResult.Page> pages(WorkStore.Target queue, long from, long to, BiFunction<Long, Long, WorkOperation> step) {
-        return Stream.iterate(Optional.of((WorkResult.Page) queue.run(step.apply(from, to), true)), Optional::isPresent,
+    private static Stream<WorkResult.Page> pages(MachineStore.Life queue, long from, long to, BiFunction<Long, Long, WorkOperation> step) {
+        return Stream.iterate(Optional.of((WorkResult.Page) run(queue, step.apply(from, to))), Optional::isPresent,
                 last -> last.filter(page -> page.next() < page.end())
-                        .map(page -> (WorkResult.Page) queue.run(step.apply(page.next(), page.end()), true))).map(Optional::orElseThrow);
+                        .map(page -> (WorkResult.Page) run(queue, step.apply(page.next(), page.end())))).map(Optional::orElseThrow);
     }
 
     /// Counts the jobs, in a time that does not depend on their number.
     public Counts counts() {
-        return new Counts((WorkResult.Counts) store.get().apply(queue -> queue.run(new WorkOperation.Count(), true)));
+        return new Counts((WorkResult.Counts) store.get().onLife(queue -> run(queue, new WorkOperation.Count())));
     }
 
     /// Closes this handle and its workers. Its blocked callers throw [IllegalStateException], and jobs that it has not settled time out.

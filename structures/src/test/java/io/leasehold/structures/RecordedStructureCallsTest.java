@@ -350,7 +350,8 @@ final class RecordedStructureCallsTest {
         Map.of(new Declined("m"), "01", new Declined("m", HeapKind.DATA, 7), "01 00 00000007",
                 new Declined("m", HeapKind.INDEX, 7), "01 01 00000007", new Declined(Reason.BUSY, "é"), "01 02 c3a9",
                 new Declined(Reason.REFUSED, "m"), "01 03 6d", new Declined(Reason.DAMAGED, "m"), "01 04 6d",
-                new Declined(Reason.FULL, "m"), "01 05 6d", new Declined(Reason.OUTGROWN, "m"), "01 06 6d").forEach((declined, hex) -> {
+                new Declined(Reason.FULL, "m"), "01 05 6d", new Declined(Reason.OUTGROWN, "m"), "01 06 6d",
+                new Declined(Reason.MOVED, "a"), "01 07 61").forEach((declined, hex) -> {
                     ByteBuffer recorded = ByteBuffer.wrap(HexFormat.of().parseHex(hex.replace(" ", "")));
                     GrowingBuffer response = new GrowingBuffer(16);
                     DeclineCodec.write(declined, response);

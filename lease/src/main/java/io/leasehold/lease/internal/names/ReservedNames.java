@@ -47,6 +47,10 @@ public final class ReservedNames {
     /// The least life of nine hexadecimal digits.
     private static final long PART_LIFE_MIN = 1L << 32;
 
+    /// A heap that moves to another node keeps so many low bits of its life. Each move adds to the others, which wrap around.
+    private static final int KEPT_LIFE_BITS = 33;
+    private static final int MOVE_STEP_MAX = 1024;
+
     private ReservedNames() {
     }
 
@@ -137,6 +141,28 @@ public final class ReservedNames {
     public static long newWord(int node, long random) {
         long word = entryWord(node, random);
         return (word & LIFE_MASK) < PART_LIFE_MIN ? word | PART_LIFE_MIN : word;
+    }
+
+    /// The word of the heap that takes over at `node` from the one of `word`. Rival movers draw different ones.
+    public static long movedWord(long word, int node, long random) {
+        long life = (word + ((Math.floorMod(random, MOVE_STEP_MAX) + 1L) << KEPT_LIFE_BITS)) & LIFE_MASK;
+        return entryWord(node, (life < PART_LIFE_MIN ? life | (1L << KEPT_LIFE_BITS) : life) << (Long.SIZE - ENTRY_LIFE_BITS));
+    }
+
+    /// Whether two words of a name stand for one structure, before or after any moves.
+    public static boolean isSameStructure(long word, long other) {
+        return word != 0 && other != 0 && ((word ^ other) & ((1L << KEPT_LIFE_BITS) - 1)) == 0;
+    }
+
+    /// As [#isSameStructure], for the name of a heap at a node.
+    public static boolean isHeapOf(String heap, String name, long word) {
+        return heap.startsWith(name) && isLikePart(heap) && heap.lastIndexOf('@') == name.length()
+                && isSameStructure(wordOf(0, heap), word);
+    }
+
+    /// Whether moves have led from `earlier` to `word`.
+    public static boolean hasMovedFrom(long word, long earlier) {
+        return isSameStructure(word, earlier) && (word - earlier) << (Long.SIZE - ENTRY_LIFE_BITS) > 0;
     }
 
     private static long entryWord(int node, long random) {

@@ -143,7 +143,11 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
 
     private Stream<NodeHeap> heapsOf(String name, long word) {
         String local = ReservedNames.local(name, word);
-        return desk.clusterHeaps(name).stream().filter(heap -> heap.name().equals(local) || heap.name().startsWith(local + "~"));
+        return desk.clusterHeaps(name).stream().filter(heap -> isOf(heap, local));
+    }
+
+    private static boolean isOf(NodeHeap heap, String local) {
+        return heap.name().equals(local) || heap.name().startsWith(local + "~");
     }
 
     private @Nullable Allocation entryOf(NodeSession session, Target target) throws RefusedException {
@@ -272,13 +276,15 @@ record LookupDesk(MemoryDesk desk, EngineAuthoriser engines, Permissions permiss
         if (request.kind() == AccessPolicy.Kind.NAMED && desk.findNamed(local) != null) {
             Reply _ = desk.freeNamed(session, new FreeNamed(local));
         }
-        List<NodeHeap> heaps = request.kind() == AccessPolicy.Kind.HEAP ? heapsOf(request.name(), request.word()).toList() : List.of();
+        // A move may have gone on beside the destruction, or have been interrupted.
+        List<NodeHeap> heaps = request.kind() != AccessPolicy.Kind.HEAP ? List.of() : desk.clusterHeaps(request.name()).stream()
+                .filter(heap -> isOf(heap, local) || ReservedNames.isHeapOf(heap.name(), request.name(), request.word())).toList();
         for (NodeHeap heap : heaps) {
             permissions.checkMayChange(session, AccessPolicy.Kind.HEAP, heap.name());
             permissions.checkMayDestroy(session, heap.target());
         }
         Allocation entry = entryOf(session, new Target(request.kind(), request.name()));
-        if (entry != null && desk.memory().firstWord(entry) == request.word()) {
+        if (entry != null && ReservedNames.isSameStructure(desk.memory().firstWord(entry), request.word())) {
             permissions.checkMayLease(session, entry.target(), ATOMIC, LeaseMode.UNCHECKED);
             if (entry.isLeased()) {
                 throw unusual("another client has come between");

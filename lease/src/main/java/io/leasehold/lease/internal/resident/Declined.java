@@ -22,7 +22,9 @@ public final class Declined extends RuntimeException {
         /// The structure can grow only in a later format, which the client has to ask for.
         OUTGROWN,
         /// The caller may not write, or the heap is sealed for a move.
-        REFUSED
+        REFUSED,
+        /// The structure is at another node now.
+        MOVED
     }
 
     private final Reason reason;

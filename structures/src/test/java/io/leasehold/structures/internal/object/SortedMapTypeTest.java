@@ -137,7 +137,8 @@ final class SortedMapTypeTest implements RunSeed.Reported {
                 + "00000029 05 000000012E 00000003 0000000174 000000016F 0000000172 0000000000000007" + "00".repeat(8 + 379));
         assertThat(MachineRoot.decode("n", MemorySegment.ofArray(root))).isEqualTo(spec);
         assertThat(new byte[] {StructureCalls.MACHINE, MachineCalls.RUN, MachineCalls.SETTINGS, MachineCalls.LOAD, MachineCalls.PAGE,
-            MachineCalls.AWAIT, MachineCalls.CONFIGURE}).asHexString().isEqualTo("07010203040580");
+            MachineCalls.AWAIT, MachineCalls.CONFIGURE, MachineCalls.RUN_AS, MachineCalls.EXPECT, MachineCalls.SEAL, MachineCalls.UNSEAL,
+            MachineCalls.ARRIVE}).asHexString().isEqualTo("078182838485868788898A8B");
     }
 
     @Test

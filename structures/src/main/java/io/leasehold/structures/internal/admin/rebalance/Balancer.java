@@ -35,11 +35,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which partitions of a cluster's maps move where. It serves one command, and starts from whatever it finds.
+/// Decides which partitions and machines of a cluster move where. It serves one command, and starts from whatever it finds.
 public final class Balancer {
     private final Opener opener;
     private final Consumer<String> progress;
     private final List<PartitionMover> maps;
+    private final MachineBalancer machines;
     /// What the cluster's names are called at their nodes, or the names themselves if those are unreachable.
     private final Set<String> named = new HashSet<>();
     /// The nodes that respond, with the names at each.
@@ -50,6 +51,7 @@ public final class Balancer {
         this.opener = opener;
         this.progress = progress;
         names = namesAtNodes(opener.session());
+        machines = new MachineBalancer(opener, progress, names);
         maps = opener.connected("listing the maps", TimeLimit.DEFAULT, Retry.REPEATABLE,
                 now -> now.names().stream().flatMap(entry -> survey(now, entry).stream()).toList());
     }
@@ -92,6 +94,9 @@ public final class Balancer {
             RemoteHeap heap = entry.kind() == AccessPolicy.Kind.HEAP ? now.openHeap(entry.name()) : null;
             TableImage image = heap == null ? null : TableImage.read(heap);
             if (heap == null || image == null || !image.isPartitioned()) {
+                if (heap != null) {
+                    machines.survey(entry.name(), heap);
+                }
                 return Optional.empty();
             }
             PartitionTable table = new PartitionTable(opener.session(), entry.name(), heap, image);
@@ -123,11 +128,11 @@ public final class Balancer {
         return names.keySet().stream().filter(opener.session().roster()::isActive).toList();
     }
 
-    /// The names of what would be lost with a node even after its partitions have moved.
+    /// The names of what would be lost with a node even after its partitions and machines have moved.
     public List<String> immovable(int node) {
         Set<String> movable = maps.stream().map(map -> map.table().local()).collect(Collectors.toSet());
         return names.getOrDefault(node, List.of()).stream().filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes()))
-                .filter(entry -> !ReservedNames.isInternal(entry)).map(NameEntry::name)
+                .filter(entry -> !ReservedNames.isInternal(entry)).map(NameEntry::name).filter(name -> !machines.has(name))
                 .filter(name -> !movable.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
                 .distinct().sorted().toList();
     }
@@ -140,7 +145,7 @@ public final class Balancer {
 
     private Stream<String> namelessParts(List<NameEntry> entries) {
         return entries.stream().filter(entry -> !ReservedNames.isLock(entry.name(), entry.bytes()) && !ReservedNames.isInternal(entry))
-                .map(NameEntry::name).filter(ReservedNames::isOfCluster)
+                .map(NameEntry::name).filter(ReservedNames::isOfCluster).filter(name -> !machines.has(name))
                 .filter(name -> !named.contains(ReservedNames.ownerOf(name).orElse(name))).map(ReservedNames::withoutSuffixes)
                 .filter(name -> !named.contains(name));
     }
@@ -161,11 +166,23 @@ public final class Balancer {
                         .toList();
     }
 
+    /// The machines of which a node has the heap, a copy or a stub.
+    public List<String> machinesAt(int node) {
+        return machines.at(node).distinct().sorted().toList();
+    }
+
+    /// Moves all machines away from a node that takes no new ones.
+    ///
+    /// @param discard whether to leave those that no other node can take
+    public void emptyOfMachines(int node, boolean discard) {
+        machines.empty(node, targets(), discard);
+    }
+
     private boolean has(int node, Predicate<String> name) {
         return names.getOrDefault(node, List.of()).stream().map(NameEntry::name).anyMatch(name);
     }
 
-    /// Evens out the partitions of each map among the nodes that respond.
+    /// Evens out the partitions of each map, and the machines, among the nodes that respond.
     public void balance() {
         forEachMap(map -> {
             List<Integer> roomy = new ArrayList<>(targets());
@@ -176,6 +193,7 @@ public final class Balancer {
                 }
             }
         });
+        machines.balance(targets());
     }
 
     /// A partition of the fullest node, if the emptiest should have it.

@@ -1,14 +1,53 @@
 package io.leasehold.structures.internal.client.cluster;
 
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Reaches a state machine, with or without replicas. Thread-safe.
 public interface MachineStore extends Share.Store {
+    /// Runs operations on one machine of the library's. It follows a move, but never goes on with a structure that has taken the name.
+    interface Life {
+        /// Runs an operation once, and returns its encoded result. Unless it `waits`, it fails soon at an unreachable node.
+        ///
+        /// @return `null` only as [#sinceLast] says
+        /// @throws UnsupportedOperationException if a node is too old for the operation
+        @Nullable ByteBuffer run(MachineOperation operation, boolean waits);
+
+        /// The same for operations that refer to the last one's result. They do not run if a restore from a backup has undone that.
+        default Life sinceLast() {
+            return this;
+        }
+    }
+
+    /// What a machine has said of one of its two conditions: while its `readyMicros` stays so, the condition does not hold before about
+    /// `untilNanos` of the client's clock.
+    record Idle(long readyMicros, long untilNanos) {
+    }
+
+    /// Applies `use` to the machine, and again to the next one if it has to be re-created.
+    <T extends @Nullable Object> T onLife(Function<Life, T> use);
+
+    /// Begins an update on this thread; `null` if it has sent nothing.
+    ///
+    /// @param use gets the result, and must not wait
+    default <T> @Nullable Begun<T> tryBegin(MachineOperation update, BiFunction<Life, ByteBuffer, T> use) {
+        return null;
+    }
+
+    /// Completes when the machine's first or second condition may hold. It does not block.
+    CompletableFuture<?> watch(boolean isSecond, @Nullable Idle last);
+
     String name();
 
     /// What messages call its kind.
@@ -22,6 +61,11 @@ public interface MachineStore extends Share.Store {
 
     /// Changes the settings that are stated, if the principal and the nodes can, and returns what it has then.
     Spec offerSettings(Operation.Configure stated);
+
+    /// As [#offerSettings], but throws [IllegalArgumentException] if a node is too old for a change.
+    default Spec changeSettings(Operation.Configure stated) {
+        return offerSettings(stated);
+    }
 
     /// Starts the timeout of an operation.
     RetryDeadline begin(String what);

@@ -1,5 +1,7 @@
 package io.leasehold.structures.internal.client.cluster;
 
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -11,11 +13,72 @@ import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Reaches an object behind a group's log. Thread-safe.
-///
-/// @param trustsClocks whether queries may rely on the leader's clock
-public record ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) implements MachineStore {
+/// Reaches a machine behind a group's log. Its leader appends an entry when something falls due, which ends the watches. Thread-safe.
+public final class ObjectStore implements MachineStore {
+    private final ClusterClient client;
+    private final Structure structure;
+    private final boolean trustsClocks;
+    private final String what;
+    // Guarded by this.
+    private Sequel latest = new Sequel(LogPosition.NONE);
+
+    /// The operations of one caller. Not thread-safe.
+    private final class Use implements Life {
+        private LogPosition position = LogPosition.NONE;
+
+        @Override
+        public ByteBuffer run(MachineOperation operation, boolean waits) {
+            RetryDeadline deadline = client.begin(what).waiting(waits);
+            Response response = send(LogPosition.NONE, deadline, operation);
+            position = response.position();
+            return ByteBuffer.wrap(resultOf(response, deadline));
+        }
+
+        @Override
+        public Life sinceLast() {
+            return sequelOf(position);
+        }
+    }
+
+    /// Refers to the results of one term. After a restore from an earlier backup, the ids in those may mean something else.
+    private final class Sequel implements Life {
+        /// Where the last of them arose.
+        volatile LogPosition since;
+
+        Sequel(LogPosition since) {
+            this.since = since;
+        }
+
+        @Override
+        public @Nullable ByteBuffer run(MachineOperation operation, boolean waits) {
+            RetryDeadline deadline = client.begin(what).waiting(waits);
+            Response response = send(since, deadline, operation);
+            return response.isRewound() ? null : ByteBuffer.wrap(resultOf(response, deadline));
+        }
+    }
+
+    /// @param trustsClocks whether queries may rely on the leader's clock
+    public ObjectStore(ClusterClient client, Structure structure, boolean trustsClocks) {
+        this.client = client;
+        this.structure = structure;
+        this.trustsClocks = trustsClocks;
+        what = "an operation on " + noun() + " '" + name() + "'";
+    }
+
+    public ClusterClient client() {
+        return client;
+    }
+
+    public Structure structure() {
+        return structure;
+    }
+
     @Override
     public String name() {
         return structure.spec().name();
@@ -23,7 +86,42 @@ public record ObjectStore(ClusterClient client, Structure structure, boolean tru
 
     @Override
     public String noun() {
-        return structure.spec().kind().noun();
+        return structure.spec().isWorkQueue() ? "work queue" : structure.spec().kind().noun();
+    }
+
+    @Override
+    public <T extends @Nullable Object> T onLife(Function<Life, T> use) {
+        return use.apply(new Use());
+    }
+
+    /// Results of one term share their sequel, so that one operation can refer to them all.
+    private synchronized Life sequelOf(LogPosition position) {
+        if (position.termId() != latest.since.termId()) {
+            latest = new Sequel(position);
+        } else if (position.index() > latest.since.index()) {
+            latest.since = position;
+        }
+        return latest;
+    }
+
+    private Response send(LogPosition since, RetryDeadline deadline, MachineOperation operation) {
+        Supplier<Response> request = () -> applySince(since, deadline, operation.encode(), operation.isQuery());
+        Response response = operation.awaitsUpgrade() ? client.onceUpgraded(deadline, request) : request.get();
+        if (response.answer().equals(Request.NOT_UPGRADED)
+                || (response.answer() instanceof NodeAnswer.Failed failure && failure.detail().endsWith(Decoder.OF_LATER_RELEASE))) {
+            throw MachineOperation.unknownToNode(what);
+        }
+        return response;
+    }
+
+    @Override
+    public CompletableFuture<?> watch(boolean isSecond, @Nullable Idle last) {
+        return client.await(structure.places().getFirst(), isSecond);
+    }
+
+    @Override
+    public Spec changeSettings(Operation.Configure stated) {
+        return settings().change(stated);
     }
 
     @Override

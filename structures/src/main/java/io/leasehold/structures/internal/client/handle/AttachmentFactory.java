@@ -1,14 +1,17 @@
 package io.leasehold.structures.internal.client.handle;
 
+import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionHold;
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.structures.Protection;
 import io.leasehold.structures.internal.client.memory.HeapEvents;
 import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
 import io.leasehold.structures.internal.client.memory.SpreadMemory;
+import io.leasehold.structures.internal.protocol.call.DeclineCodec;
 import io.leasehold.structures.internal.retry.Pacing;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class AttachmentFactory {
     final Pacing pacing;
     private final Session session;
-    private final RemoteHeap heap;
+    private volatile RemoteHeap heap;
     private final Protection protection;
     private final LeaseTerms terms;
     /// All memories of the handle number their leases from this counter. A later attachment can thus tell whether one of its leases is
@@ -39,6 +42,28 @@ public final class AttachmentFactory {
     /// The name of the structure's heap, which in a cluster no other structure has had.
     public String heapName() {
         return heap.name();
+    }
+
+    RemoteHeap heap() {
+        return heap;
+    }
+
+    /// Returns whether the structure has moved away from `tried`, and then makes all later memories where it is now.
+    ///
+    /// @param failure what has come of trying
+    /// @throws NodeUnavailableException if the registrars cannot tell, or the new node is unreachable
+    boolean follow(RemoteHeap tried, LeaseException failure) {
+        if (!tried.equals(heap)) {
+            return true;
+        }
+        long told = failure.getCause() instanceof Declined moved ? DeclineCodec.destinationOf(moved) : 0;
+        RemoteHeap next = session.isOfCluster() ? session.successor(Duration.ZERO).followMove(tried.name(), told) : null;
+        synchronized (this) {
+            if (next != null && tried.equals(heap)) {
+                heap = next;
+            }
+        }
+        return next != null;
     }
 
     /// Returns a memory on the sessions that are open now.
@@ -68,7 +93,8 @@ public final class AttachmentFactory {
     }
 
     private HeapMemory attach(Session now, Protection wanted, HeapEvents events) {
-        return now.isOfCluster() ? new SpreadMemory(now, heap.in(now), wanted, terms, pacing, grants, events)
-                : new LeasedMemory(now, heap.in(now), wanted, terms, pacing, grants, events, null);
+        RemoteHeap root = heap.in(now);
+        return now.isOfCluster() ? new SpreadMemory(now, root, wanted, terms, pacing, grants, events)
+                : new LeasedMemory(now, root, wanted, terms, pacing, grants, events, null);
     }
 }

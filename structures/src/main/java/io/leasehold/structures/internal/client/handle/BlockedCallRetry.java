@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.handle;
 
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.structures.internal.client.memory.LeasedMemory;
@@ -77,6 +78,7 @@ final class BlockedCallRetry {
                 confirmRights(why);
                 return true;
             }
+            case MOVED -> throw NoSuchNameException.of("'" + name() + "' has moved to another node; open its name again", declined);
             case DAMAGED -> throw new IllegalStateException("'" + name() + "' is damaged: " + why);
             case FULL -> throw CapacityException.of("map '" + name() + "' is full: " + why);
             case OUTGROWN, BUSY -> {

@@ -28,6 +28,11 @@ public interface Engine<E extends Engine<E>> {
         return false;
     }
 
+    /// Whether the structure can move to another node as a whole, and its handle is to go on there.
+    default boolean followsMoves() {
+        return false;
+    }
+
     /// Gives back what the engine holds besides its memory, when its last operation has ended.
     default void close() {
     }

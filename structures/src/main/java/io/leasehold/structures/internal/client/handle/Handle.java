@@ -5,6 +5,9 @@ import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeRestartedException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.RemoteHeap;
 import io.leasehold.structures.internal.client.async.HandleTimer;
 import io.leasehold.structures.internal.client.memory.HeapEvents;
 import io.leasehold.structures.internal.client.memory.HeapMemory;
@@ -160,11 +163,38 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
                 throw new IllegalStateException("structure '" + name + "' is closed");
             }
             if (current.isRetired()) {
-                current = attach(origin, current.engine::on);
+                current = attachAgain(origin);
             }
             return current;
         } finally {
             lock.unlock();
+        }
+    }
+
+    private HeapAttachment<E> attachAgain(AttachmentFactory from) {
+        while (true) {
+            RemoteHeap tried = from.heap();
+            try {
+                return attach(from, current.engine::on);
+            } catch (LeaseException e) {
+                if (!hasMoved(tried, e)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /// Throws an outage if it cannot tell whether a structure that seems gone has moved.
+    private boolean hasMoved(RemoteHeap tried, LeaseException failure) {
+        boolean isOutage = failure instanceof NodeUnavailableException || failure instanceof LeaseExpiredException;
+        boolean isAway = isOutage || failure instanceof NoSuchNameException || failure instanceof NodeRestartedException;
+        try {
+            return isAway && origin != null && current.engine.followsMoves() && origin.follow(tried, failure);
+        } catch (NodeUnavailableException e) {
+            if (isOutage) {
+                return false;
+            }
+            throw e;
         }
     }
 
@@ -243,6 +273,17 @@ public final class Handle<E extends Engine<E>> implements EngineRunner<E> {
     private boolean retries(LeaseException failure, RetryDeadline deadline, @Nullable HeapAttachment<E> used, boolean waits) {
         if (sweeps == null || failure.effect() == LeaseException.Effect.UNKNOWN) {
             return false;
+        }
+        try {
+            if (used != null && used.memory instanceof HeapMemory memory && hasMoved(memory.rootHeap(), failure)) {
+                used.retire();
+                return true;
+            }
+        } catch (NodeUnavailableException e) {
+            if (!waits || !Retry.isOutage(e) || deadline.isOver()) {
+                throw deadline.giveUp(e);
+            }
+            return true;
         }
         if (failure instanceof CapacityException && used != null) {
             return !deadline.isOver() && (shed(used) || makeRoom(sweeps, used));

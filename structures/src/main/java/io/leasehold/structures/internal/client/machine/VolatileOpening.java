@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.machine;
 
+import com.google.common.primitives.Bytes;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.internal.names.Blueprint;
 import io.leasehold.structures.AccessPath;
@@ -13,7 +14,7 @@ import io.leasehold.structures.internal.client.type.Heaps;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.memory.Memory;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -26,10 +27,11 @@ public final class VolatileOpening implements Opener.Unreplicated<MachineStore> 
 
     /// Throws [IllegalArgumentException] if the names of the type and its codecs are too long.
     public VolatileOpening(Opener opener, Description wanted, TimeLimit timeout) {
-        byte[] image = MachineRoot.image(wanted.spec());
+        byte[] creation = Bytes.concat(new byte[] {StructureCalls.MACHINE}, MachineRoot.image(wanted.spec()));
         use = new Heaps.Use<>(Protection.STRUCTURE, _ -> MachineRoot.BYTES,
-                memory -> MachineEngine.open(memory, wanted.name(), image, timeout, found -> wanted.require(opener.recognise(found))),
-                calls -> new VolatileStore(calls, wanted, timeout, opener.pacing()), AccessPath.CALLS, () -> MachineEngine.creation(image));
+                memory -> MachineEngine.open(memory, wanted, creation, timeout, true,
+                        root -> wanted.require(opener.recognise(MachineRoot.decode(wanted.name(), root)))),
+                calls -> new VolatileStore(calls, wanted, timeout, opener.pacing()), AccessPath.CALLS, () -> creation);
     }
 
     @Override
@@ -47,8 +49,7 @@ public final class VolatileOpening implements Opener.Unreplicated<MachineStore> 
         try {
             Share<MachineStore> store = use.open(heaps, wanted, settings, options);
             // Only the node knows whether it has a user's type.
-            boolean isOfUser = wanted.spec().kind() == Spec.Kind.OBJECT && wanted.spec().libraryType().isEmpty();
-            return isOfUser ? store.after(MachineStore::readSettings) : store;
+            return VolatileStore.isOfUser(wanted) ? store.after(MachineStore::readSettings) : store;
         } catch (MachineEngine.Unhosted e) {
             try {
                 if (heaps.opener().creates()) {

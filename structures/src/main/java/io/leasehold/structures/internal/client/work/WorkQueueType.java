@@ -1,11 +1,19 @@
 package io.leasehold.structures.internal.client.work;
 
+import com.google.common.base.Preconditions;
 import com.google.common.collect.Range;
 import com.google.common.primitives.Bytes;
+import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.cluster.ObjectStore;
+import io.leasehold.structures.internal.client.handle.RootCalls;
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.machine.MachineEngine;
+import io.leasehold.structures.internal.client.machine.VolatileStore;
+import io.leasehold.structures.internal.client.memory.HeapMemory;
 import io.leasehold.structures.internal.client.memory.LeaseTerms;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
@@ -19,9 +27,11 @@ import io.leasehold.structures.internal.memory.Memory;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,40 +49,66 @@ public record WorkQueueType(String name, Root root) implements HeapType {
     /// A sick node must still serve its other metrics.
     private static final TimeLimit COUNT_LIMIT = TimeLimit.fixed(Duration.ofSeconds(1));
 
-    public Share<WorkStore> open(Opener opener, String queue, WorkShape.Wanted wanted, HandleSettings settings) {
-        String what = "an operation on work queue '" + queue + "'";
+    public Share<MachineStore> open(Opener opener, String queue, WorkShape.Wanted wanted, HandleSettings settings) {
+        Description described = describe(queue, wanted.orDefaults());
+        TimeLimit timeout = settings.timeout();
         // A queue that takes the place of a lost one gets its shape.
         AtomicReference<WorkShape> shape = new AtomicReference<>(wanted.orDefaults());
-        Function<Memory, WorkEngine> engines = memory -> {
-            WorkEngine engine = WorkEngine.of(memory, what, settings.timeout());
-            shape.set(engine.openSeen(queue, Objects.requireNonNull(shape.get()), wanted));
+        Function<Memory, MachineEngine> engines = memory -> {
+            MachineEngine engine = MachineEngine.of(memory, StructureCalls.WORK_QUEUE, described, timeout, true);
+            MemorySegment seen = RootCalls.seenRoot(((HeapMemory) memory).rootHeap());
+            WorkShape found = seen != null ? WorkRoot.decode(queue, seen)
+                    : WorkRoot.open(memory, queue, Objects.requireNonNull(shape.get()), timeout);
+            Preconditions.checkArgument(found.codec().equals(wanted.codec()), "'%s' has the codec '%s'", queue, found.codec());
+            shape.set(!wanted.or(found).equals(found) && offer(engine, wanted) ? wanted.or(found) : found);
             return engine;
         };
         // Queries go through the log, so that they see what has fallen due.
-        return opener.<WorkStore>open(describe(queue, wanted.orDefaults()), settings.readingSettings(wanted.mayChange()), List.of(wanted),
-                (client, found) -> new ReplicatedWork(new ObjectStore(client, found, false), what),
+        return opener.<MachineStore>open(described, settings.readingSettings(wanted.mayChange()), List.of(wanted),
+                (client, found) -> new ObjectStore(client, found, false),
                 new Heaps.Use<>(Protection.STRUCTURE, _ -> newRootBytes(), engines,
-                        calls -> new WorkEngine.Store(calls, queue, Objects.requireNonNull(shape.get())), AccessPath.CALLS,
+                        calls -> new VolatileStore(calls, described, timeout, opener.pacing()), AccessPath.CALLS,
                         () -> Bytes.concat(new byte[] {StructureCalls.WORK_QUEUE}, WorkRoot.image(wanted.orDefaults()))))
                 .afterUnless(told -> told.with(wanted.change()).equals(told),
                         root -> wanted.or(WorkRoot.decode(queue, root)).equals(WorkRoot.decode(queue, root)), store -> {
                     if (wanted.mayChange()) {
-                        store.configure(wanted);
+                        Spec _ = store.changeSettings(wanted.change());
                     }
                 });
     }
 
+    private static boolean offer(MachineEngine engine, WorkShape.Wanted wanted) {
+        try {
+            return engine.offerSettings(wanted.change());
+        } catch (NoSuchNameException e) {
+            if (!(e.getCause() instanceof Declined)) {
+                throw e;
+            }
+            // The queue has moved. Its handle follows, and the last step of the opening sets them there.
+            return true;
+        }
+    }
+
+    /// Runs an operation once. A settlement of jobs that a restore from a backup has undone finds none of them.
+    public static WorkResult run(MachineStore.Life queue, WorkOperation operation, boolean waits) {
+        ByteBuffer result = queue.run(operation, waits);
+        return result == null ? new WorkResult.Done(0) : Decoder.read(result, WorkResult::decode);
+    }
+
+    public static WorkShape shapeOf(MachineStore queue) {
+        return WorkShape.of(MachineSettings.of(queue.readSettings()));
+    }
+
     /// Counts the jobs of the unreplicated queues at one node, and of the replicated ones in these groups.
     public Map<String, WorkResult.Counts> countsAt(Opener node, Set<Integer> groups) {
-        String what = "counting jobs";
         Map<String, WorkResult.Counts> all = new TreeMap<>();
-        node.heaps().forEachOf(this, (queue, heap) -> all.put(queue, (WorkResult.Counts) node.heaps().once(this, heap,
-                memory -> WorkEngine.of(memory, what, TimeLimit.DEFAULT), engine -> engine.run(new WorkOperation.Count()))));
+        node.heaps().forEachOf(this, (queue, heap) -> all.put(queue, node.heaps().once(this, heap,
+                memory -> MachineEngine.of(memory, StructureCalls.WORK_QUEUE, Description.of(this, queue), TimeLimit.DEFAULT, false),
+                engine -> (WorkResult.Counts) Decoder.read(engine.run(new WorkOperation.Count()), WorkResult::decode))));
         node.replication(COUNT_LIMIT).filter(_ -> !groups.isEmpty()).ifPresent(catalogue -> catalogue.list().stream()
                 .filter(found -> recognise(found.spec()).isPresent() && groups.contains(found.places().getFirst().group()))
-                .forEach(found -> all.put(found.spec().name(), (WorkResult.Counts) new ReplicatedWork(
-                        new ObjectStore(catalogue.client(), found, true), what)
-                        .apply(queue -> queue.run(new WorkOperation.Count(), true)))));
+                .forEach(found -> all.put(found.spec().name(), (WorkResult.Counts) new ObjectStore(catalogue.client(), found, true)
+                        .onLife(queue -> run(queue, new WorkOperation.Count(), true)))));
         return all;
     }
 

@@ -1,2 +1,2 @@
-/// The client of a work queue, replicated or not.
+/// Opens work queues, which the client of machines then reaches.
 package io.leasehold.structures.internal.client.work;

@@ -2,7 +2,6 @@ package io.leasehold.structures.internal.format.work;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.internal.resident.ResidentMemory;
-import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.Exclusive;
 import io.leasehold.structures.internal.memory.Memory;
@@ -32,8 +31,16 @@ public final class WorkRoot {
     private WorkRoot() {
     }
 
-    public static long readyWord(long root, boolean isDead) {
-        return MachineRoot.readyWord(root, isDead);
+    /// Reads the shape of a queue that exists.
+    public static WorkShape read(Memory memory, String name, TimeLimit timeout) {
+        RetryBudget budget = timeout.budget(memory, "reading the settings of work queue '" + name + "'");
+        while (true) {
+            try (Access access = memory.access()) {
+                return decode(name, access.readNow(memory.root(), BYTES));
+            } catch (StaleAccess e) {
+                budget.restart(e);
+            }
+        }
     }
 
     /// Returns the stored shape, which is `shape` if the root is new. Another client finishes the work of a creator that dies.

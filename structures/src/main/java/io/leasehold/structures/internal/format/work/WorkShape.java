@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.CodecName;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /// Holds what a work queue stores of its options.
@@ -69,6 +70,12 @@ public record WorkShape(String codec, long capacity, long visibilityMicros, int 
 
     public MachineSettings settings() {
         return new MachineSettings(Spec.WORK_QUEUE_TYPE, codec, capacity, visibilityMicros, maxDeliveries, 0);
+    }
+
+    /// The same as a machine's spec, which has the name `.` as in a `MachineRoot`.
+    public Spec spec() {
+        return new Spec(Spec.Kind.OBJECT, ".", List.of(Spec.WORK_QUEUE_TYPE.getFirst(), codec, String.valueOf(maxDeliveries)), capacity,
+                visibilityMicros);
     }
 
     public static WorkShape decode(Decoder in) {

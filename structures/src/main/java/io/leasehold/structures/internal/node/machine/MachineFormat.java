@@ -3,12 +3,11 @@ package io.leasehold.structures.internal.node.machine;
 import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.machine.MachineSettings;
-import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
 
-/// Says how a machine's root keeps its settings, and how its calls are framed. Only the engine uses it.
+/// Says how a machine's root keeps its settings. Only the engine uses it.
 interface MachineFormat {
     MachineSettings settings();
 
@@ -18,13 +17,7 @@ interface MachineFormat {
     void change(Operation.Configure stated);
 
     /// What a client is told of the settings.
-    byte[] describe();
-
-    /// Takes the kind of a call, as [MachineCalls] numbers them, from its start.
-    byte verbOf(ByteBuffer call);
-
-    /// The results of a call.
-    byte[] encode(NodeAnswer answer);
+    Spec spec();
 
     Purpose purpose();
 

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.node.machine;
 
 import com.google.common.primitives.Bytes;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.lease.internal.resident.ResidentMemory;
@@ -11,6 +12,7 @@ import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.protocol.call.MachineCalls;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.nio.ByteBuffer;
@@ -22,36 +24,111 @@ import org.jspecify.annotations.Nullable;
 final class MachineService implements Service {
     /// The JDK's timer never ends, and would keep the class loader of the application that has started it.
     private static final Timer DEADLINES = Threads.timer("leasehold-machine-timer");
+    private static final NodeAnswer DONE = new NodeAnswer.Data(new byte[0]);
+    private static final NodeAnswer LAPSED = new NodeAnswer.Data(new byte[] {0});
+
     private final ResidentMemory memory;
     private final MachineFormat format;
     private final VolatileMachine machine;
     private final Tickets tickets;
+    private final MoveSeal seal;
     private @Nullable SnapshotPages export;
+    /// Whether a client has called that cannot follow a move.
+    private boolean hasEarlierUsers;
 
     MachineService(ResidentMemory memory, MachineFormat format, VolatileMachine machine) {
         this.memory = memory;
         this.format = format;
         this.machine = machine;
         tickets = new Tickets(memory);
+        seal = new MoveSeal(memory::nanos);
         memory.chores().own(MachineRoot.readyWord(memory.root(), false));
         memory.chores().own(MachineRoot.readyWord(memory.root(), true));
     }
 
     @Override
     public void serve(ByteBuffer call, boolean mayWrite, GrowingBuffer results) {
-        byte verb = format.verbOf(call);
-        if (!mayWrite && (verb == MachineCalls.CONFIGURE || verb == MachineCalls.LOAD)) {
+        boolean isEarlier = format instanceof WorkFormat && WorkFormat.isEarlier(call);
+        hasEarlierUsers |= isEarlier && mayWrite;
+        byte verb = isEarlier ? WorkFormat.earlierVerbOf(call) : call.get();
+        NodeAnswer answer = answer(verb, call, mayWrite);
+        if (isEarlier) {
+            byte[] bare = WorkFormat.earlierResultsOf(verb, answer);
+            results.room(bare.length).put(bare);
+        } else if (answer instanceof NodeAnswer.Data(byte[] bytes)) {
+            results.room(1 + Integer.BYTES + bytes.length).put((byte) NodeAnswer.Data.CODE).putInt(bytes.length).put(bytes);
+        } else {
+            byte[] encoded = encode(answer);
+            results.room(encoded.length).put(encoded);
+        }
+    }
+
+    private static byte[] encode(NodeAnswer answer) {
+        Encoder out = new Encoder();
+        answer.encode(out);
+        return out.toBytes();
+    }
+
+    private NodeAnswer answer(byte verb, ByteBuffer call, boolean mayWrite) {
+        boolean mayBeQuery = verb == MachineCalls.RUN || verb == MachineCalls.RUN_AS || verb == MachineCalls.SETTINGS
+                || verb == MachineCalls.PAGE;
+        if (!mayWrite && !mayBeQuery) {
             throw new Declined("a query must not change the structure");
         }
-        byte[] encoded = format.encode(switch (verb) {
-            case MachineCalls.RUN -> run(restOf(call), mayWrite);
-            case MachineCalls.SETTINGS -> tickets.issue(0, () -> machine.confirm(format.describe()));
+        seal.admit(mayWrite && verb != MachineCalls.SEAL && verb != MachineCalls.UNSEAL);
+        return switch (verb) {
+            case MachineCalls.RUN -> run(0, restOf(call), mayWrite);
+            case MachineCalls.RUN_AS -> run(call.getLong(), restOf(call), mayWrite);
+            case MachineCalls.SETTINGS -> tickets.issue(0, 0, () -> machine.confirm(describe()));
             case MachineCalls.CONFIGURE -> configure(call);
-            case MachineCalls.LOAD -> tickets.issue(call.remaining(), () -> machine.load(call.getLong(), restOf(call)));
+            case MachineCalls.LOAD -> tickets.issue(0, call.remaining(), () -> machine.load(call.getLong(), restOf(call)));
             case MachineCalls.PAGE -> page(call.getLong(), call.getLong());
+            case MachineCalls.SEAL -> seal(call.getLong(), call.get() != 0);
+            case MachineCalls.UNSEAL -> unseal(call.getLong(), call.getLong());
+            case MachineCalls.ARRIVE -> machine.arrive(call.getLong(), call.getLong());
             default -> throw new Declined("a machine has no such call");
-        });
-        results.room(encoded.length).put(encoded);
+        };
+    }
+
+    private byte[] describe() {
+        Encoder out = new Encoder();
+        format.spec().encode(out);
+        return out.toBytes();
+    }
+
+    private NodeAnswer seal(long move, boolean isNew) {
+        long last = seal.lastMove();
+        if (!seal.hold(move, isNew)) {
+            return LAPSED;
+        }
+        if (isNew) {
+            abandonExport(last);
+        }
+        return new NodeAnswer.Data(new Encoder().i64(machine.timeMicros()).i64(machine.sizeBytes()).bool(hasEarlierUsers).toBytes());
+    }
+
+    /// A move reads its snapshot under its own id.
+    private void abandonExport(long move) {
+        if (export != null && export.id == move) {
+            export.close();
+        }
+    }
+
+    private NodeAnswer unseal(long move, long word) {
+        String name = memory.name();
+        if (word != 0 && !(ReservedNames.isLikePart(name) && ReservedNames.hasMovedFrom(word, ReservedNames.wordOf(0, name)))) {
+            return new NodeAnswer.Invalid("the word leads to no copy of '" + name + "'");
+        }
+        if (!seal.end(move, word)) {
+            return LAPSED;
+        }
+        abandonExport(move);
+        if (word != 0) {
+            machine.leave();
+            // No machine has this time, so all that wait call again, and learn of the move.
+            publish(-1, -1);
+        }
+        return DONE;
     }
 
     private static byte[] restOf(ByteBuffer call) {
@@ -60,12 +137,12 @@ final class MachineService implements Service {
         return bytes;
     }
 
-    private NodeAnswer run(byte[] operation, boolean mayWrite) {
+    private NodeAnswer run(long ticket, byte[] operation, boolean mayWrite) {
         if (operation.length > ObjectType.BYTES_MAX) {
             return new NodeAnswer.Invalid("the operation is too long");
         }
         if (!machine.isBounded) {
-            return tickets.issue(operation.length, () -> machine.runElsewhere(operation, mayWrite));
+            return tickets.issue(ticket, operation.length, () -> machine.runElsewhere(operation, mayWrite));
         }
         NodeAnswer answer = machine.runHere(operation, mayWrite);
         publish();
@@ -73,8 +150,12 @@ final class MachineService implements Service {
     }
 
     private void publish() {
-        memory.setWord(MachineRoot.readyWord(memory.root(), false), machine.readyMicros(false));
-        memory.setWord(MachineRoot.readyWord(memory.root(), true), machine.readyMicros(true));
+        publish(machine.readyMicros(false), machine.readyMicros(true));
+    }
+
+    private void publish(long firstMicros, long secondMicros) {
+        memory.setWord(MachineRoot.readyWord(memory.root(), false), firstMicros);
+        memory.setWord(MachineRoot.readyWord(memory.root(), true), secondMicros);
         memory.chores().announce();
     }
 
@@ -86,7 +167,7 @@ final class MachineService implements Service {
         }
         machine.configure(format.settings());
         publish();
-        return new NodeAnswer.Data(format.describe());
+        return new NodeAnswer.Data(describe());
     }
 
     /// A type has one snapshot at a time, so a second reader waits.
@@ -108,19 +189,21 @@ final class MachineService implements Service {
 
     @Override
     public CompletableFuture<byte[]> park(ByteBuffer call, long waitNanos) {
-        if (format.verbOf(call) != MachineCalls.AWAIT) {
+        byte verb = call.get();
+        if (verb != MachineCalls.AWAIT && verb != MachineCalls.EXPECT) {
             throw new Declined("the structure has no such query that waits");
         }
         long ticket = call.getLong();
-        CompletableFuture<byte[]> response = tickets.await(ticket, this::responseOf);
+        CompletableFuture<byte[]> response = verb == MachineCalls.AWAIT ? tickets.await(ticket, MachineService::responseOf)
+                : tickets.expect(ticket, MachineService::responseOf);
         byte[] late = responseOf(new NodeAnswer.Value(ticket));
         Future<?> deadline = DEADLINES.after(waitNanos, () -> response.complete(late));
         CompletableFuture<byte[]> _ = response.whenComplete((_, _) -> deadline.cancel(false));
         return response;
     }
 
-    private byte[] responseOf(NodeAnswer answer) {
-        return Bytes.concat(new byte[] {StructureCalls.DONE}, format.encode(answer));
+    private static byte[] responseOf(NodeAnswer answer) {
+        return Bytes.concat(new byte[] {StructureCalls.DONE}, encode(answer));
     }
 
     @Override

@@ -75,7 +75,7 @@ final class SnapshotPages {
 
     /// Whether another snapshot may take its place.
     boolean isOver(long nowNanos) {
-        return !isWriting && (ahead.isEmpty() || nowNanos - askedNanos > ABSENCE_MAX.toNanos());
+        return !isWriting && (isClosed || ahead.isEmpty() || nowNanos - askedNanos > ABSENCE_MAX.toNanos());
     }
 
     void close() {

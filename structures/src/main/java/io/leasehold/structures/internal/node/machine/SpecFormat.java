@@ -4,15 +4,13 @@ import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.machine.MachineRoot;
 import io.leasehold.structures.internal.format.machine.MachineSettings;
-import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
-import java.nio.ByteBuffer;
 
-/// The format of a machine with a [MachineRoot] and [MachineCalls].
+/// The format of a machine with a [MachineRoot].
 record SpecFormat(ResidentMemory memory) implements MachineFormat {
-    private Spec spec() {
+    @Override
+    public Spec spec() {
         return MachineRoot.decode(memory.name(), MachineFormat.read(memory, MachineRoot.BYTES));
     }
 
@@ -25,25 +23,6 @@ record SpecFormat(ResidentMemory memory) implements MachineFormat {
     public void change(Operation.Configure stated) {
         int offset = MachineRoot.SPEC_OFFSET;
         memory.write(memory.root() + offset, MachineRoot.image(spec().with(stated)), offset, MachineRoot.BYTES - offset);
-    }
-
-    @Override
-    public byte[] describe() {
-        Encoder out = new Encoder();
-        spec().encode(out);
-        return out.toBytes();
-    }
-
-    @Override
-    public byte verbOf(ByteBuffer call) {
-        return call.get();
-    }
-
-    @Override
-    public byte[] encode(NodeAnswer answer) {
-        Encoder out = new Encoder();
-        answer.encode(out);
-        return out.toBytes();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +30,8 @@ final class Tickets {
     private final ResidentMemory memory;
     private final Charge charge;
     private final Map<Long, Ticket> open = new LinkedHashMap<>();
+    /// The requests that have come before their tickets. Each is a parked call, which the node bounds.
+    private final Map<Long, CompletableFuture<Long>> early = new HashMap<>();
     private long lastNumber;
     private boolean isSweepDue;
 
@@ -53,29 +56,42 @@ final class Tickets {
 
     /// Starts a job, and returns its ticket; or its answer, if it has one at once. The engine calls this.
     ///
+    /// @param drawn the ticket that the client has chosen, if it is negative
     /// @throws Declined if too many are open
-    NodeAnswer issue(int requestBytes, Supplier<CompletableFuture<NodeAnswer>> start) {
+    NodeAnswer issue(long drawn, int requestBytes, Supplier<CompletableFuture<NodeAnswer>> start) {
+        if (isOpen(drawn)) {
+            throw new Declined("the ticket is in use");
+        }
         if (!makeRoom(requestBytes)) {
             throw Declined.busy("too many operations are waiting for the object");
         }
         CompletableFuture<NodeAnswer> job = start.get();
-        if (job.state() == Future.State.SUCCESS) {
+        if (drawn >= 0 && job.state() == Future.State.SUCCESS) {
             return job.resultNow();
         }
         Ticket ticket = new Ticket(job, (long) TICKET_BYTES + requestBytes, memory.nanos());
-        long number = add(ticket);
+        long number = add(drawn, ticket);
         CompletableFuture<Boolean> _ = job.exceptionally(_ -> new NodeAnswer.Forgotten())
                 .thenApply(answer -> ticket.answer.complete(keep(number, answer)));
         return new NodeAnswer.Value(number);
     }
 
-    private synchronized long add(Ticket ticket) {
-        open.put(++lastNumber, ticket);
+    private synchronized boolean isOpen(long drawn) {
+        return drawn < 0 && open.containsKey(drawn);
+    }
+
+    private synchronized long add(long drawn, Ticket ticket) {
+        long number = drawn < 0 ? drawn : ++lastNumber;
+        open.put(number, ticket);
         charge.add(ticket.bytes);
         if (!isSweepDue) {
             sweepLater();
         }
-        return lastNumber;
+        CompletableFuture<Long> arrival = early.remove(number);
+        if (arrival != null) {
+            arrival.complete(number);
+        }
+        return number;
     }
 
     private synchronized boolean makeRoom(long bytes) {
@@ -116,6 +132,22 @@ final class Tickets {
                     noteFetch(ticket, nowNanos);
                     return use.apply(answer);
                 });
+    }
+
+    /// As [#await], but it also waits for the ticket to be issued.
+    synchronized <T> CompletableFuture<T> expect(long number, Function<NodeAnswer, T> use) {
+        if (open.containsKey(number) || early.containsKey(number)) {
+            return await(number, use);
+        }
+        CompletableFuture<Long> arrival = new CompletableFuture<>();
+        early.put(number, arrival);
+        CompletableFuture<T> response = arrival.thenCompose(issued -> await(issued, use));
+        CompletableFuture<T> _ = response.whenComplete((_, _) -> forget(number, arrival));
+        return response;
+    }
+
+    private synchronized void forget(long number, CompletableFuture<Long> arrival) {
+        early.remove(number, arrival);
     }
 
     private synchronized void noteFetch(Ticket ticket, long nanos) {

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// the node's control thread waits for the engine. A user's object that meets an `Error` or stalls has no replica to go on, and is lost.
 final class VolatileMachine {
     private static final System.Logger LOG = System.getLogger(VolatileMachine.class.getName());
+    private static final long AGE_MICROS_MAX = TimeUnit.DAYS.toMicros(36_500);
     private static final NodeAnswer DONE = new NodeAnswer.Data(new byte[0]);
 
     final boolean isBounded;
@@ -36,12 +37,14 @@ final class VolatileMachine {
     private final List<String> type;
     private final Supplier<ObjectHost> host;
     private final Charge charge;
-    private final long startNanos;
     private final Executor background = ObjectWorkers.pool(1);
     private final LongPredicate roomHere = this::hasRoomHere;
     private volatile @Nullable Instance<?, ?, ?> instance;
     /// What calls get while there is no instance.
     private volatile NodeAnswer obstacle = new NodeAnswer.Unsure();
+    private volatile long startNanos;
+    /// What the state that is arriving has taken at its last node.
+    private volatile long arrivingBytes;
     private volatile boolean isUsed;
     private volatile boolean isLoading;
     private volatile boolean isClosed;
@@ -100,7 +103,27 @@ final class VolatileMachine {
         return instance != null ? CompletableFuture.completedFuture(answer.get()) : CompletableFuture.supplyAsync(answer, background);
     }
 
-    private long timeMicros() {
+    long sizeBytes() {
+        return charge.bytes();
+    }
+
+    /// Prepares for the snapshot of a machine that moves here, whose time goes on from `timeMicros`.
+    NodeAnswer arrive(long timeMicros, long bytes) {
+        if (isUsed || timeMicros < 0 || timeMicros > AGE_MICROS_MAX || bytes < 0) {
+            return new NodeAnswer.Invalid("'" + name + "' cannot take the place of a machine that moves");
+        }
+        startNanos = memory.nanos() - TimeUnit.MICROSECONDS.toNanos(timeMicros);
+        arrivingBytes = bytes;
+        return bytes == 0 || (bytes <= memory.limitBytes() && hasRoomHere(bytes)) ? DONE : new NodeAnswer.Full();
+    }
+
+    /// Gives up the state, which is at another node now.
+    void leave() {
+        instance = null;
+        charge.set(0);
+    }
+
+    long timeMicros() {
         return TimeUnit.NANOSECONDS.toMicros(memory.nanos() - startNanos);
     }
 
@@ -229,7 +252,7 @@ final class VolatileMachine {
 
     private NodeAnswer restore(Instance<?, ?, ?> empty, long limitBytes) {
         try {
-            if (!hasRoom(empty.sizeAfterRestore(List.copyOf(loaded)), limitBytes)) {
+            if (!hasRoom(Math.max(arrivingBytes, empty.sizeAfterRestore(List.copyOf(loaded))), limitBytes)) {
                 return new NodeAnswer.Full();
             }
             Instance<?, ?, ?> restored = empty.restore(List.copyOf(loaded));

@@ -7,12 +7,14 @@ import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.format.work.WorkRoot;
 import io.leasehold.structures.internal.format.work.WorkShape;
 import io.leasehold.structures.internal.protocol.call.MachineCalls;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.work.WorkResult;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
 
-/// The format of a work queue, as released clients know it: a [WorkRoot], and calls that hold a bare operation or change the settings.
+/// The format of a work queue, as released clients know it: a [WorkRoot], and their calls with a bare operation or with settings.
 record WorkFormat(ResidentMemory memory) implements MachineFormat {
     private WorkShape shape() {
         return WorkRoot.decode(memory.name(), MachineFormat.read(memory, WorkRoot.BYTES));
@@ -31,19 +33,28 @@ record WorkFormat(ResidentMemory memory) implements MachineFormat {
     }
 
     @Override
-    public byte[] describe() {
-        return new byte[0];
+    public Spec spec() {
+        return shape().spec();
     }
 
-    @Override
-    public byte verbOf(ByteBuffer call) {
-        return call.hasRemaining() && call.get(call.position()) == MachineCalls.CONFIGURE ? call.get() : MachineCalls.RUN;
+    /// Whether a call is of a client up to 0.5.0.
+    static boolean isEarlier(ByteBuffer call) {
+        return call.hasRemaining() && Byte.toUnsignedInt(call.get(call.position())) < Byte.toUnsignedInt(MachineCalls.RUN);
     }
 
-    @Override
-    public byte[] encode(NodeAnswer answer) {
+    /// What such a call stands for. It moves to the arguments.
+    static byte earlierVerbOf(ByteBuffer call) {
+        if (call.get(call.position()) != StructureCalls.CONFIGURE_WORK) {
+            return MachineCalls.RUN;
+        }
+        call.get();
+        return MachineCalls.CONFIGURE;
+    }
+
+    /// The results of such a call.
+    static byte[] earlierResultsOf(byte verb, NodeAnswer answer) {
         return switch (answer) {
-            case NodeAnswer.Data(byte[] result) -> result;
+            case NodeAnswer.Data(byte[] result) -> verb == MachineCalls.RUN ? result : new byte[0];
             case NodeAnswer.Full _ -> new WorkResult.Full(false).encode();
             case NodeAnswer.Failed(boolean mayHaveChanged, String why) when mayHaveChanged -> throw new IllegalStateException(why);
             default -> throw new Declined("the call is malformed: " + answer);

@@ -14,13 +14,24 @@ import java.util.List;
 /// ```
 /// response = DECLINED:u8 [lack | reason]     nothing follows if the engine is unable
 /// lack     = isIndex:u8 bytes:u32
-/// reason   = code:u8 message                 2 busy, 3 refused, 4 damaged, 5 full, 6 outgrown; the rest is UTF-8
+/// reason   = code:u8 message                 2 busy, 3 refused, 4 damaged, 5 full, 6 outgrown, 7 moved; the rest is UTF-8
 /// ```
 public final class DeclineCodec {
     private static final int FIRST_CODE = 2;
-    private static final List<Reason> CODED = List.of(Reason.BUSY, Reason.REFUSED, Reason.DAMAGED, Reason.FULL, Reason.OUTGROWN);
+    private static final List<Reason> CODED =
+            List.of(Reason.BUSY, Reason.REFUSED, Reason.DAMAGED, Reason.FULL, Reason.OUTGROWN, Reason.MOVED);
 
     private DeclineCodec() {
+    }
+
+    /// Says that the structure is where a word of the catalogue leads. The message is that word in hexadecimal.
+    public static Declined movedTo(long word) {
+        return new Declined(Reason.MOVED, Long.toHexString(word));
+    }
+
+    /// The word of [#movedTo]; 0 for another reason.
+    public static long destinationOf(Declined declined) {
+        return declined.reason() == Reason.MOVED ? Long.parseUnsignedLong(String.valueOf(declined.getMessage()), 16) : 0;
     }
 
     /// Appends a whole response.

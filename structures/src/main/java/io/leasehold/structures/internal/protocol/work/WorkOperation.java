@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.protocol.work;
 
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.format.work.WorkShape;
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import java.util.List;
@@ -10,7 +11,7 @@ import java.util.stream.Stream;
 
 /// Says what a client asks of a work queue, in a structure call or in a group's log. Each is a code, and then its components in their
 /// order.
-public sealed interface WorkOperation {
+public sealed interface WorkOperation extends MachineOperation {
     /// The most jobs of one operation. Like [#BATCH_BYTES] it decides what a log means, and so belongs to the format.
     int BATCH_MAX = 1024;
     /// A result has no more bytes of jobs than this, unless it has only one.
@@ -82,6 +83,7 @@ public sealed interface WorkOperation {
         }
     }
 
+    @Override
     default boolean isQuery() {
         return this instanceof Browse || this instanceof Count || this instanceof Reasons;
     }
@@ -92,6 +94,13 @@ public sealed interface WorkOperation {
                 || (this instanceof Settle settle && settle.verdict == Verdict.EXTEND);
     }
 
+    /// A consumer can do without its reason, and should not wait for that.
+    @Override
+    default boolean awaitsUpgrade() {
+        return needsUpgrade() && !(this instanceof Explain);
+    }
+
+    @Override
     default byte[] encode() {
         Encoder out = new Encoder();
         return (switch (this) {

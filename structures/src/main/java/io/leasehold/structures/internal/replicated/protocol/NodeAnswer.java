@@ -74,6 +74,8 @@ public sealed interface NodeAnswer {
 
     /// Bytes.
     record Data(byte[] bytes) implements NodeAnswer {
+        /// The first byte of its encoding.
+        public static final int CODE = 17;
     }
 
     /// The outcomes of the first edits, at least one. The others were not applied.
@@ -170,7 +172,7 @@ public sealed interface NodeAnswer {
             case Suspended.CODE -> new Suspended(in.bool(), in.text());
             case 10 -> new Rewound();
             case 16 -> new Value(in.i64());
-            case 17 -> new Data(in.bytes());
+            case Data.CODE -> new Data(in.bytes());
             case 18 -> new Edited(in.list(each -> new Outcome(each.bool(), each.bool(), each.bytes())));
             case 19 -> new Elements(in.list(each -> new Element(each.i64(), each.bytes())), in.i64(), in.bool());
             case 20 -> listing(in);
@@ -213,7 +215,7 @@ public sealed interface NodeAnswer {
                     .i32(health.damagedFiles).i64(health.unappliedEntries);
             case Lock lock -> out.u8(32).bool(lock.isMet).i64(lock.token).i32(lock.termMillis).i64(lock.layoutVersion);
             case Value value -> out.u8(16).i64(value.value);
-            case Data data -> out.u8(17).bytes(data.bytes);
+            case Data data -> out.u8(Data.CODE).bytes(data.bytes);
             case Edited edited -> out.u8(18)
                     .list(edited.outcomes, (each, one) -> each.bool(one.wasPresent).bool(one.wasMet).bytes(one.value));
             case Elements some -> out.u8(19).list(some.elements, (each, one) -> each.i64(one.id).bytes(one.bytes)).i64(some.receipt)
