@@ -184,6 +184,26 @@ final class OverlappingDumpsTest {
     }
 
     @Test
+    void aRestoreChangesNothingAtANodeWhoseMemoryIsFull() {
+        Path file = dumpedQueue();
+        try (MemoryNode full = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+                Leasehold user = Leasehold.connect(full.address().toString())) {
+            user.queue("q", Codec.INT).open().add(-1);
+            for (long bytes = 8 << 20; bytes >= 8;) {
+                try {
+                    var _ = user.session().allocate(bytes);
+                } catch (CapacityException _) {
+                    bytes /= 2;
+                }
+            }
+
+            new Shell(full.address()).fails(5, "is full, and nothing has changed", "restore", "--replace", file);
+
+            assertThat(List.copyOf(user.queue("q", Codec.INT).open())).containsExactly(-1);
+        }
+    }
+
+    @Test
     void aRestoreExitsWith1IfTheNodeOfItsLockIsDown() {
         Path file = directory.resolve("queue");
         try (TestCluster cluster = TestCluster.inMemory(3).startAll()) {

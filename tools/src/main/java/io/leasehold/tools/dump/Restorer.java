@@ -4,7 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.FluentIterable;
+import io.leasehold.lease.AccessDeniedException;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.NodeUsage;
 import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.Backups;
@@ -27,6 +31,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -43,6 +48,8 @@ import org.jspecify.annotations.Nullable;
 public final class Restorer {
     private static final int BATCH_ITEMS = 1024;
     private static final int BATCH_BYTES = 4 << 20;
+    /// No structure fits into less.
+    private static final long ROOM_BYTES_MIN = 4 << 10;
     private static final int REPLICATED_NAME_BYTES_MAX = 200;
 
     private final Leasehold client;
@@ -207,6 +214,9 @@ public final class Restorer {
                 throw new IllegalStateException("'" + structure.name() + "' exists, and nothing has changed; add --replace to destroy it");
             }
         }
+        if (structures.stream().anyMatch(one -> replicasOf(one) == 0)) {
+            requireRoom();
+        }
         // Volatile memory has names of its own, and replicated memory shares those of the structures.
         Set<String> replicated = structures.stream().filter(one -> replicasOf(one) > 0).map(Item.Structure::name)
                 .collect(Collectors.toSet());
@@ -214,6 +224,21 @@ public final class Restorer {
         for (Item.Structure one : structures) {
             Preconditions.checkArgument(seen.add(List.of(one.name(), isPlainMemory(one) && !replicated.contains(one.name()))),
                     "two structures of the dump would have the name '%s'", one.name());
+        }
+    }
+
+    /// With `--replace` it would otherwise destroy a structure, and then find no room for the one from the dump.
+    private void requireRoom() {
+        List<NodeUsage> nodes;
+        try {
+            nodes = Backups.widestSession(client).successor(Duration.ZERO).usage();
+        } catch (NodeUnavailableException | AccessDeniedException _) {
+            // The restore itself reports what it cannot do without.
+            return;
+        }
+        if (!nodes.isEmpty() && nodes.stream().allMatch(node -> node.freeBytes() + node.quarantinedBytes() < ROOM_BYTES_MIN)) {
+            throw CapacityException.of("the memory of the nodes " + nodes.stream().map(NodeUsage::node).toList() + " is full, and nothing"
+                    + " has changed; destroy something, or start them with more --memory");
         }
     }
 
