@@ -39,8 +39,8 @@ public interface GrantedTerms {
     /// Whether those holders are known to include some of the node's own locks, as opposed to its cluster's. It never changes.
     boolean hadOwnLocks();
 
-    /// Notes that the node is about to grant a term longer than any before in this run, or its first own lock. It may block briefly, and
-    /// does not throw.
+    /// Notes that the node is about to grant a term longer than any before in this run, or its first own lock. After the grace, it also
+    /// forgets the last run's. It may block briefly, and does not throw.
     void record(int termMillis, boolean isOwn);
 
     /// Whether the node's next run is sure to find all that was noted so far.

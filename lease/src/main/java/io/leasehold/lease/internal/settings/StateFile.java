@@ -58,7 +58,8 @@ public final class StateFile implements GrantedTerms {
     private final Outlook outlook;
     // The monitor guards the rest.
     private Contents contents;
-    private boolean hasGranted;
+    private int grantedMillis;
+    private boolean hasGrantedOwn;
     private boolean hasFailed;
 
     /// Which node a file belongs to.
@@ -232,11 +233,11 @@ public final class StateFile implements GrantedTerms {
 
     @Override
     public synchronized void record(int termMillis, boolean isOwn) {
-        boolean hasWaitedOut = clock.getAsLong() - startNanos >= graceNanos;
-        boolean keepsEarlier = !hasWaitedOut || hasGranted;
-        hasGranted = true;
-        write(new Contents(contents.cluster, Math.max(keepsEarlier ? contents.termMillis : 0, termMillis), contents.sharedMillis,
-                isOwn || (keepsEarlier && contents.hasOwnLocks), contents.peers));
+        boolean keepsEarlier = clock.getAsLong() - startNanos < graceNanos;
+        grantedMillis = Math.max(grantedMillis, termMillis);
+        hasGrantedOwn |= isOwn;
+        write(new Contents(contents.cluster, Math.max(keepsEarlier ? contents.termMillis : 0, grantedMillis), contents.sharedMillis,
+                hasGrantedOwn || (keepsEarlier && contents.hasOwnLocks), contents.peers));
     }
 
     /// Whether the node has found neither a file nor stated members. Its peers may still know that it has run before.

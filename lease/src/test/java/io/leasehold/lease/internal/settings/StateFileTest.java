@@ -73,6 +73,16 @@ final class StateFileTest {
     }
 
     @Test
+    void aRunThatHadWaitersDuringItsGraceForgetsTheEarlierRunToo() throws IOException {
+        Files.writeString(file(), RECORDED.replace("term 9000\n", "term 9000\nown-locks\n"));
+        StateFile busy = open(OWNER);
+        busy.record(4500, false);
+        clock.addAndGet(busy.graceNanos());
+        busy.record(4500, false);
+        assertThat(Files.readString(file())).isEqualTo(RECORDED.replace("term 9000", "term 4500"));
+    }
+
+    @Test
     void ownLocksStayOnRecordUntilARunHasWaitedThemOut() throws IOException {
         Files.writeString(file(), RECORDED);
         assertThat(open(OWNER).hadOwnLocks()).isFalse();

@@ -30,6 +30,8 @@ final class HoldTime {
     private boolean hasWarned;
     private int recordedMillis;
     private boolean hasRecordedOwn;
+    /// Such a record includes the last run's term, which would pass from run to run unless another followed.
+    private boolean hasRecordedInGrace;
     private long lookedNanos;
     private long lookedSystemNanos;
     private long awayNanos;
@@ -80,6 +82,11 @@ final class HoldTime {
     /// A restart must not cut the wait short.
     private void recordSuccession() {
         recordedMillis = Math.max(recordedMillis, successionMillis());
+        writeRecord();
+    }
+
+    private void writeRecord() {
+        hasRecordedInGrace = isInGrace();
         terms.record(recordedMillis, hasRecordedOwn);
     }
 
@@ -116,10 +123,10 @@ final class HoldTime {
     }
 
     void record(int termMillis, boolean isOwn) {
-        if (termMillis > recordedMillis || (isOwn && !hasRecordedOwn)) {
+        if (termMillis > recordedMillis || (isOwn && !hasRecordedOwn) || (hasRecordedInGrace && !isInGrace())) {
             recordedMillis = Math.max(recordedMillis, roundUp(termMillis));
             hasRecordedOwn |= isOwn;
-            terms.record(recordedMillis, hasRecordedOwn);
+            writeRecord();
         }
     }
 

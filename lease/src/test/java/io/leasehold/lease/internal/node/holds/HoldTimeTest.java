@@ -89,6 +89,15 @@ final class HoldTimeTest {
     }
 
     @Test
+    void aRecordFromTheGraceIsRepeatedOnceAfterIt() {
+        assertThat(time.approve(4500, false)).isEqualTo(4500);
+        nanos.set(5 * SECOND);
+        assertThat(time.approve(4500, false)).isEqualTo(4500);
+        assertThat(time.approve(4500, false)).isEqualTo(4500);
+        assertThat(recorded).containsExactly(4500, 4500);
+    }
+
+    @Test
     void risingTermsAreRecordedInFewSteps() {
         for (int term = 4500; term <= 20_000; term++) {
             assertThat(time.approve(term, false)).isEqualTo(term).isLessThanOrEqualTo(recorded.getLast());
