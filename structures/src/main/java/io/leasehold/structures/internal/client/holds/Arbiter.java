@@ -16,4 +16,9 @@ public interface Arbiter {
     /// Parks a request once, without blocking. The future ends within a few seconds of the request's time, and before that time only
     /// with a grant or a failure.
     CompletableFuture<HoldResponse> watch(HoldRequest.Watch request);
+
+    /// False for a while after it has declined a request, as a cluster does that takes no claims yet.
+    default boolean isWorthAsking() {
+        return true;
+    }
 }

@@ -76,8 +76,9 @@ public final class HoldClaim implements Hold {
             if (request.isPresent() && ask(request.get(), deadline)) {
                 continue;
             }
-            // A caller that is refused a place in line would ask again at once.
-            if (locked(() -> state == State.OVER) || (request.isPresent() && !timeout.isPositive()) || !awaitNews(endNanos)) {
+            // A caller that is refused a place in line would ask again at once. One that is declined has another way to the lock.
+            boolean isDone = request.isPresent() && (!timeout.isPositive() || !client.arbiter.isWorthAsking());
+            if (isDone || locked(() -> state == State.OVER) || !awaitNews(endNanos)) {
                 return false;
             }
         }
@@ -253,8 +254,13 @@ public final class HoldClaim implements Hold {
     private void release(HoldRequest.Release request, long timeoutNanos) {
         try {
             HoldResponse _ = client.arbiter.ask(request, client.deadline(Math.min(timeoutNanos, RELEASE_NANOS_MAX)));
-        } catch (LeaseException | IllegalStateException _) {
+        } catch (LeaseException _) {
             // The claim ends with the next renewal, or with the term.
+            if (TimeUnit.MILLISECONDS.toNanos(client.termMillis) > RELEASE_NANOS_MAX) {
+                client.noteLostRelease();
+            }
+        } catch (IllegalStateException _) {
+            // The program has closed its session.
         } finally {
             released.countDown();
         }

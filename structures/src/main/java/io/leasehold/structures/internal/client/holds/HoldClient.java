@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a client's [claims][HoldClaim] at one arbiter, with one renewal for all and one parked request for those in line. Without claims
-/// it has no timer. Thread-safe.
+/// it soon has no timer. Thread-safe.
 public final class HoldClient {
     private static final int RENEWALS_PER_TERM = 6;
     /// A holder with a long term hears as soon as any other that its hold was taken away.
@@ -46,6 +46,9 @@ public final class HoldClient {
     private long renewedNanos;
     /// Whether to renew once even without claims.
     private boolean isRenewalOwed;
+    /// Whether to go on renewing even without claims, until a renewal succeeds or a term has passed since the next field.
+    private boolean hasLostRelease;
+    private long lostReleaseNanos;
     private boolean isTicking;
     private boolean isRenewalQueued;
     private boolean isWatching;
@@ -146,6 +149,20 @@ public final class HoldClient {
         isRenewalOwed |= nanos() - renewedNanos > RENEWALS_PER_TERM * periodNanos();
     }
 
+    /// Only a renewal ends that claim before its term, for which it would bar the name to all.
+    void noteLostRelease() {
+        lock.lock();
+        try {
+            hasLostRelease = true;
+            lostReleaseNanos = nanos();
+            if (!isTicking) {
+                tickAfter(periodNanos(), periodNanos());
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private long periodNanos() {
         return Math.min(PERIOD_NANOS_MAX, TimeUnit.MILLISECONDS.toNanos(termMillis) / RENEWALS_PER_TERM);
     }
@@ -165,15 +182,16 @@ public final class HoldClient {
             for (HoldClaim claim : List.copyOf(claims.values())) {
                 nextNanos = Math.min(nextNanos, claim.checkTime());
             }
+            hasLostRelease &= nanos() - lostReleaseNanos < TimeUnit.MILLISECONDS.toNanos(termMillis);
             // The first request of a claim may be the one that finds out whether there is an arbiter.
             if (untilRenewalNanos <= 0 && !isRenewalQueued
-                    && (isRenewalOwed || claims.values().stream().anyMatch(claim -> claim.confirmations() != 0))) {
+                    && (isRenewalOwed || hasLostRelease || claims.values().stream().anyMatch(claim -> claim.confirmations() != 0))) {
                 isRenewalOwed = false;
                 isRenewalQueued = true;
                 background.start("leasehold-lock-renewal", this::renew);
             }
             isTicking = false;
-            if (!claims.isEmpty() || isRenewalOwed) {
+            if (!claims.isEmpty() || isRenewalOwed || hasLostRelease) {
                 tickAfter(nextNanos, restNanos);
             }
         } finally {
@@ -212,6 +230,7 @@ public final class HoldClient {
         lock.lock();
         try {
             renewedNanos = sentNanos;
+            hasLostRelease &= sentNanos - lostReleaseNanos <= 0;
             isRenewalOwed = false;
             listed.stream().filter(Listed::isCurrent).forEach(one -> one.claim.noteRenewal(!isMissing.test(one.kept.ticket()), sentNanos));
         } finally {

@@ -46,8 +46,8 @@ final class LeaderArbiter implements Arbiter {
         this.onGrant = onGrant;
     }
 
-    /// False for a while after the cluster has declined a request.
-    boolean isWorthAsking() {
+    @Override
+    public boolean isWorthAsking() {
         OptionalLong last = declinedNanos;
         return last.isEmpty() || clock.getAsLong() - last.getAsLong() > DECLINED_NANOS;
     }

@@ -194,6 +194,46 @@ final class HoldClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void aClaimWhoseReleaseWasLostDoesNotLastForALongTerm(boolean isHeld) {
+        HoldClient patient = arbiter.client(60_000);
+        HoldClaim first = hold(isHeld ? patient : ann, "a");
+        HoldClaim left = isHeld ? first : queue(patient, "a");
+        drop(patient, HoldRequest.class);
+        left.abandon();
+        first.end();
+        arbiter.run(10_000);
+        assertThat(arbiter.attempt(bob.claim("a"), false)).isFalse();
+
+        arbiter.network = arbiter::serve;
+        arbiter.run(2000);
+        assertThat(arbiter.holds.rows()).isEmpty();
+        assertThat(arbiter.tasks).isEmpty();
+    }
+
+    @Test
+    void aClientGivesUpALostReleaseAfterItsTerm() {
+        HoldClient patient = arbiter.client(60_000);
+        HoldClaim claim = hold(patient, "a");
+        drop(patient, HoldRequest.class);
+        claim.end();
+        arbiter.run(70_000);
+        assertThat(arbiter.tasks).isEmpty();
+    }
+
+    @Test
+    @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aDeclinedClaimDoesNotWait_sinceTheLockMayBeFree() {
+        arbiter.network = _ -> {
+            arbiter.takesClaims = false;
+            // The clock goes back, so that a wait for the rest of the attempt's time would last an hour.
+            arbiter.pause(-4_000_000);
+            return new HoldResponse.Taken();
+        };
+        assertThat(arbiter.attempt(ann.claim("a"), true)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void aGrantFromBeforeARestartDoesNotPassForTheSamePlaceAfterIt(boolean isLate) {
         HoldClaim first = hold(ann, "a");
         HoldClaim waiter = queue(bob, "a");

@@ -26,6 +26,7 @@ final class SimulatedArbiter implements Arbiter, HoldClient.Background, Holds.Co
     Holds holds = new Holds();
     /// Takes a request to [#serve], and its response back.
     Function<HoldRequest, HoldResponse> network = this::serve;
+    boolean takesClaims = true;
     private final Pacing pacing = new SystemSources(this::clientNanos, new Random(1));
     private long nowMillis;
     private long lastToken;
@@ -41,7 +42,11 @@ final class SimulatedArbiter implements Arbiter, HoldClient.Background, Holds.Co
     }
 
     HoldClient client() {
-        return new HoldClient(this, TERM_MILLIS, pacing, this);
+        return client(TERM_MILLIS);
+    }
+
+    HoldClient client(int termMillis) {
+        return new HoldClient(this, termMillis, pacing, this);
     }
 
     /// Makes an attempt that stays in line if it `waits`, but does not block.
@@ -100,6 +105,11 @@ final class SimulatedArbiter implements Arbiter, HoldClient.Background, Holds.Co
     public HoldResponse ask(HoldRequest request, RetryDeadline deadline) {
         sent.add(request);
         return network.apply(request);
+    }
+
+    @Override
+    public boolean isWorthAsking() {
+        return takesClaims;
     }
 
     @Override
