@@ -52,7 +52,7 @@ final class RivalCreatorsTest {
             for (int round = 0; round < Tier.of(40, 400); round++) {
                 String name = "m" + round;
                 CompletableFuture<Optional<RemoteHashMap<Integer, String>>> rival =
-                        CompletableFuture.supplyAsync(() -> tryReplicated(careful, name, 1), Thread::startVirtualThread);
+                        CompletableFuture.supplyAsync(() -> tryReplicated(careful, name, isOneDown ? 1 : size), Thread::startVirtualThread);
                 try (RemoteHashMap<Integer, String> map = plain.map(name, Codec.INT, Codec.UTF_8).open()) {
                     map.put(1, "one");
                     rival.join().ifPresent(other -> {

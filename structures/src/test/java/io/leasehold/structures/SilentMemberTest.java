@@ -106,6 +106,21 @@ final class SilentMemberTest {
     }
 
     @Test
+    void aLoneHolderGivesWay_ifItCannotReachItsClustersLockNode() throws IOException {
+        try (TestCluster four = TestCluster.inMemory(4)) {
+            Relay front = four.node(0).advertiseRelay();
+            four.startAll().operator(0, 1, 2).rebalance();
+            RemoteLock lone = four.client(3).lockBuilder("stock").timeout(Duration.ofHours(1)).open();
+            lone.lock();
+            front.cut();
+
+            assertThat(four.client(1, 2, 3).counter("shared").open().get()).isZero();
+
+            assertThat(lone.whenLost()).succeedsWithin(TestCluster.LONG);
+        }
+    }
+
+    @Test
     void aClearMemberMayBeDown() {
         Leasehold listed = cluster.startAll().connect();
         assertThat(listed.describe("none")).isEmpty();

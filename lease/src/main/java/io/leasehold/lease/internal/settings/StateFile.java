@@ -174,7 +174,7 @@ public final class StateFile implements GrantedTerms {
                 warnings.accept("the node cannot read " + file + ", so it starts without what it knew of its cluster, and grants no lock"
                         + " until its --max-term has passed: " + e.getMessage());
                 int longest = Math.clamp(maxTerm.toMillis(), LockCells.ASSUMED_TERM_MILLIS, Integer.MAX_VALUE);
-                found = new Contents(owner.cluster(), longest, 0, true, List.of());
+                found = new Contents(owner.cluster(), longest, longest, true, List.of());
             }
         }
         List<Listing> recalled = owner.isStated || !found.cluster.equals(owner.cluster()) ? List.of() : found.peers;

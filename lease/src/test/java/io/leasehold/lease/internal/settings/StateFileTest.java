@@ -130,6 +130,7 @@ final class StateFileTest {
             Files.writeString(file(), bad);
             StateFile state = open(OWNER);
             assertThat(state.graceNanos()).isEqualTo(110_000_000_000L);
+            assertThat(state.sharedMillis()).isEqualTo(90_000);
             assertThat(state.recalledPeers()).isEmpty();
             assertThat(warnings).singleElement().asString().contains(file().toString());
         }

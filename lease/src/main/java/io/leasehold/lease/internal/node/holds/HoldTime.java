@@ -15,8 +15,10 @@ final class HoldTime {
     private static final int SHARED_STEP_MILLIS = 1000;
     /// The node looks at the clock far more often while it has claims.
     private static final long ABSENCE_NANOS = 500_000_000;
-    /// For so long after a discard, clients may still begin a hold at the discarded node.
-    private static final int LATE_MILLIS = LockCells.ASSUMED_TERM_MILLIS - LEASED_TERM_MILLIS;
+    /// For so long after a discard, a client may still renew at the discarded node: one renewal finds it out, and the next heeds that.
+    private static final int LATE_MILLIS = 1000;
+    /// Each successor waits this term out, without having been told of it.
+    private static final int UNSHARED_TERM_MILLIS = LockCells.ASSUMED_TERM_MILLIS - LATE_MILLIS;
     private static final System.Logger LOG = System.getLogger(HoldTime.class.getName());
 
     private final LongSupplier clock;
@@ -76,7 +78,11 @@ final class HoldTime {
     }
 
     private int successionMillis() {
-        return Math.max(LEASED_TERM_MILLIS, terms.sharedMillis()) + LATE_MILLIS;
+        return knownTermMillis() + LATE_MILLIS;
+    }
+
+    private int knownTermMillis() {
+        return Math.max(UNSHARED_TERM_MILLIS, terms.sharedMillis());
     }
 
     /// A restart must not cut the wait short.
@@ -93,13 +99,13 @@ final class HoldTime {
     /// Takes note of a term that the lock node may grant, and returns the longest of those.
     int share(int termMillis) {
         int bounded = Math.min(termMillis, termMillisMax);
-        if (bounded > Math.max(LEASED_TERM_MILLIS, terms.sharedMillis())) {
+        if (bounded > knownTermMillis()) {
             terms.share(Math.min(Math.ceilDiv(bounded, SHARED_STEP_MILLIS) * SHARED_STEP_MILLIS, termMillisMax));
             if (isInSuccession()) {
                 recordSuccession();
             }
         }
-        return Math.max(LEASED_TERM_MILLIS, terms.sharedMillis());
+        return knownTermMillis();
     }
 
     /// Whether a holder may still count on a lock of the cluster that a discarded node has granted.

@@ -62,12 +62,19 @@ final class HoldTimeTest {
     void aSuccessorWaitsOutTheSharedTerm_andRecordsThatForItsNextRun() {
         time.beginSuccession();
         assertThat(time.share(17_500)).isEqualTo(18_000);
-        assertThat(recorded).containsExactly(6250, 18_250);
-        nanos.set(22 * SECOND);
-        assertThat(time.isInSuccession()).isTrue();
+        assertThat(recorded).containsExactly(6250, 19_000);
         nanos.set(23 * SECOND);
+        assertThat(time.isInSuccession()).isTrue();
+        nanos.set(24 * SECOND);
         assertThat(time.isInSuccession()).isFalse();
         assertThat(time.share(Integer.MAX_VALUE)).isEqualTo(20_000);
+    }
+
+    @Test
+    void aSuccessorWaitsOutARenewalThatADiscardedNodeConfirmsLate() {
+        time.beginSuccession();
+        assertThat(time.share(6000)).isEqualTo(6000);
+        assertThat(recorded).containsExactly(6250, 7000);
     }
 
     @Test

@@ -1,10 +1,12 @@
 package io.leasehold.structures.internal.client.lock;
 
 import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.client.holds.Hold;
 import io.leasehold.structures.internal.client.holds.NodeHold;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// the cluster's lock too as soon as it hears of the cluster, and loses its hold if it cannot.
 final class LoneHold implements Hold {
     private static final System.Logger LOG = System.getLogger(LoneHold.class.getName());
+    /// Until it has the cluster's lock the holder may have a rival, so it does not outwait an outage.
+    private static final long JOIN_NANOS = 2_000_000_000L;
 
     private final Hold atNode;
     private volatile Runnable withdrawal = () -> { };
@@ -32,10 +36,13 @@ final class LoneHold implements Hold {
 
     private void join(Supplier<Optional<? extends Hold>> attempt) {
         Hold joined = null;
+        Future<?> deadline = HoldTimer.after(JOIN_NANOS, atNode::lose);
         try {
             joined = attempt.get().orElse(null);
         } catch (LeaseException | IllegalStateException | IllegalArgumentException e) {
             LOG.log(System.Logger.Level.DEBUG, "the holder of a node's own lock cannot take its cluster's", e);
+        } finally {
+            deadline.cancel(false);
         }
         if (joined == null) {
             atNode.lose();
