@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -106,7 +107,7 @@ final class NodeArbiter implements Arbiter {
 
     private void notePeers() {
         hasSeenPeers = true;
-        for (Runnable action : awaitingPeers) {
+        for (Runnable action : List.copyOf(awaitingPeers)) {
             if (awaitingPeers.remove(action)) {
                 client.start("leasehold-lock-join", action);
             }
