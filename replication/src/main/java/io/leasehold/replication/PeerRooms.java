@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
@@ -32,6 +33,8 @@ final class PeerRooms {
     private final LongSupplier unreplicatedHeap;
     private final LongSupplier clock;
     private final Map<Integer, Lead> byNode = new ConcurrentHashMap<>();
+    /// The nodes of the last run that no list of members has named yet.
+    private final Set<Integer> recalled = ConcurrentHashMap.newKeySet();
 
     /// @param canCatchUp whether the member surely had room for what it lacked
     private record Lead(long memoryBytes, long heapBytes, boolean canCatchUp, long heardNanos, boolean isSilent) {
@@ -92,10 +95,14 @@ final class PeerRooms {
     /// Has a member count as if it had fallen silent just now, with this difference to this node's room.
     void recall(int node, Sizes lead) {
         byNode.put(node, new Lead(lead.memoryBytes(), lead.heapBytes(), true, clock.getAsLong(), true));
+        recalled.add(node);
     }
 
+    /// Forgets the other nodes. After a restart the list lacks members until the catalogue has applied its log.
     void retain(List<Integer> members) {
-        byNode.keySet().retainAll(members);
+        members.forEach(recalled::remove);
+        byNode.entrySet().removeIf(one -> !members.contains(one.getKey())
+                && !(recalled.contains(one.getKey()) && clock.getAsLong() - one.getValue().heardNanos < SILENCE_MAX.toNanos()));
     }
 
     /// Stands in for the gauges of the silent members that have less room than this node.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
+import io.leasehold.replication.disk.LimitsFile.Sizes;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -28,6 +29,16 @@ final class PeerRoomsTest {
         assertThat(rooms.leastBytes(List.of(0, 2))).isEqualTo(ownBytes);
         nowNanos += PeerRooms.SILENCE_MAX.toNanos();
         rooms.noteSilence(1);
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
+    }
+
+    @Test
+    void aLimitOfTheLastRunOutlastsAListOfMembersThatLags() {
+        rooms.recall(1, new Sizes(-GIBIBYTE, 0));
+        rooms.retain(List.of());
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes - GIBIBYTE);
+        rooms.retain(GROUP);
+        rooms.retain(List.of(0));
         assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
     }
 
