@@ -24,6 +24,7 @@
     <module>integrations/support</module>
     <module>integrations/jcache</module>
     <module>integrations/hibernate</module>
+    <module>integrations/vertx</module>
     <module>integrations/spring-boot-starter</module>
     <module>verification/simulation</module>
     <module>tools</module>
@@ -82,6 +83,7 @@
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-jcache</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-integration-support</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-hibernate</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-vertx</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-rig</artifactId><version>${project.version}</version></dependency>

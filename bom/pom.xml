@@ -24,6 +24,7 @@
         <groupId>io.leasehold</groupId><artifactId>leasehold-replication</artifactId><version>${project.version}</version>
       </dependency>
       <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-jcache</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasehold</groupId><artifactId>leasehold-vertx</artifactId><version>${project.version}</version></dependency>
       <dependency>
         <groupId>io.leasehold</groupId><artifactId>leasehold-integration-support</artifactId><version>${project.version}</version>
       </dependency>

@@ -17,7 +17,7 @@ module io.leasehold.rdma {
     exports io.leasehold.rdma.text;
     exports io.leasehold.rdma.internal.pages to io.leasehold.lease;
     exports io.leasehold.rdma.internal.shared to io.leasehold.jcache, io.leasehold.lease, io.leasehold.replication, io.leasehold.structures,
-            io.leasehold.testkit, io.leasehold.tools;
+            io.leasehold.testkit, io.leasehold.tools, io.leasehold.vertx;
     exports io.leasehold.rdma.internal.stream to io.leasehold.lease, io.leasehold.replication;
 
     uses io.leasehold.rdma.RdmaProvider;
