@@ -379,6 +379,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Authorise authorise -> authorise.slot();
             case Request.Await await -> await.slot();
             case Request.Query query -> query.slot();
+            case Request.Follow follow -> follow.query().slot();
             case Request.Events events -> events.slot();
             case Request.Fetch fetch -> fetch.slot();
             case Request.Clear clear -> clear.first().slot();
@@ -423,7 +424,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (!proposer.replica().history().has(request.premise().since())) {
             return proposer.refute(request.premise().since(), slot, spec);
         }
-        if (request.body() instanceof Request.Query
+        if (request.body() instanceof Request.Query || request.body() instanceof Request.Follow
                 || (request.body() instanceof Request.Propose(Command one) && one.operation() instanceof Operation.OnObject)) {
             return onObject(call, request.body(), proposer, slot, spec);
         }
@@ -484,7 +485,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             int bytes = load.bytes().length;
             return isFull(call, load, bytes) ? now(new NodeAnswer.Full()) : proposer.propose(command, spec, call.bytes());
         }
-        return proposer.query((Request.Query) body, spec);
+        return body instanceof Request.Follow follow ? proposer.follow(follow, spec) : proposer.query((Request.Query) body, spec);
     }
 
     private boolean isFull(Origin call, Operation.OnObject operation, int bytes) {

@@ -94,6 +94,9 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
         }), new ContractRow("priority-queue", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
             var queue = open(client.priorityQueue(name, codec), backing);
             return new Opened(queue, () -> queue.insert(newValue(), 1));
+        }), new ContractRow("topic", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
+            var topic = (backing == Backing.REPLICATED ? client.topic(name, codec).replicas(1) : client.topic(name, codec)).open();
+            return new Opened(topic, () -> topic.publish(newValue()), null, () -> topic.async().publish(newValue()));
         }), new ContractRow("graph", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
             var graph = open(client.graph(name, codec), backing);
             return new Opened(graph, () -> graph.addEdge(newValue(), newValue()));

@@ -171,6 +171,11 @@ public final class Leasehold implements AutoCloseable {
         return new WorkQueueBuilder<>(this, name, codec);
     }
 
+    /// Begins to open the [RemoteTopic] `name`.
+    public <E> TopicBuilder<E> topic(String name, Codec<E> codec) {
+        return new TopicBuilder<>(this, name, codec, InstantSource.system());
+    }
+
     /// Begins to open the [RemoteAtomicLong] `name`.
     public CounterBuilder counter(String name) {
         return new CounterBuilder(this, name);

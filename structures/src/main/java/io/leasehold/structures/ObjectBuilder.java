@@ -93,6 +93,11 @@ public final class ObjectBuilder<H> {
         return handle.apply(isUnreplicated || !opener.session().isDurable() ? openAt(opener, true) : openExisting());
     }
 
+    /// As [#open], for a kind that is unreplicated by default on durable nodes too.
+    H openLikeMap() {
+        return handle.apply(openAt(opener, settings.replicas() == 0));
+    }
+
     /// A program on durable nodes relies on its objects being durable, so none without replicas may arise by default.
     private Share<MachineStore> openExisting() {
         try {

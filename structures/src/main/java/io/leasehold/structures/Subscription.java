@@ -7,11 +7,11 @@ import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import java.util.function.Consumer;
 
-/// The registration of a listener for the events of a map or a cache. Thread-safe.
+/// The registration of a listener for the events of a map or a cache, or for the messages of a topic. Thread-safe.
 public final class Subscription implements AutoCloseable {
     private final EventReader follower;
 
-    private Subscription(EventReader follower) {
+    Subscription(EventReader follower) {
         this.follower = follower;
     }
 
@@ -22,7 +22,7 @@ public final class Subscription implements AutoCloseable {
             if (event.type() != ChangeEvent.Type.RETIMED) {
                 listener.accept(new MapEvent<>(event, codecs));
             }
-        }, onMissed);
+        }, onMissed, () -> { });
         follower.start();
         return new Subscription(follower);
     }
@@ -35,8 +35,8 @@ public final class Subscription implements AutoCloseable {
         follower.catchUp();
     }
 
-    /// Whether events may still come. None come once the subscription is closed, its map is gone, or the principal may no longer read the
-    /// map.
+    /// Whether events may still come. None come once the subscription is closed, its structure is gone, or the principal may no longer
+    /// read that.
     public boolean isActive() {
         return follower.isActive();
     }

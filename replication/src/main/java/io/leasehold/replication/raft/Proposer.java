@@ -293,6 +293,18 @@ public final class Proposer {
                 () -> new UnattachedStructure(spec, node.objects()).query(query.operation()));
     }
 
+    /// Parks a query, which the thread that applies the machine's next progress completes, as it does a [read of events][#nextEvents].
+    public CompletableFuture<Response> follow(Request.Follow asked, Spec spec) {
+        Request.Query query = asked.query();
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Boolean> news = watchHeld(query.slot(), held -> ((ObjectReplicaState) held).progress() != asked.seen());
+        CompletableFuture<Response> result = cancelledBy(ended, news).thenCompose(hasNews -> cancelledBy(ended,
+                hasNews && replica.find(query.slot()) instanceof ObjectReplicaState held ? respondWith(held.query(query.operation()))
+                        : query(query, spec)));
+        CompletableFuture<Response> _ = result.whenComplete((_, _) -> ended.complete(null));
+        return result;
+    }
+
     /// Reads the settings of a structure. It does not attach one, since that takes memory.
     public CompletableFuture<Response> settings(int slot, Spec listed) {
         if (replica.find(slot) != null) {

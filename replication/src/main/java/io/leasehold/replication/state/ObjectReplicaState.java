@@ -330,6 +330,12 @@ public final class ObjectReplicaState extends ReplicaState {
         return answers;
     }
 
+    /// See [Instance#progress]; -1 while it runs no query.
+    public long progress() {
+        Instance<?, ?, ?> running = instance;
+        return running == null || !loaded.isEmpty() ? -1 : running.progress();
+    }
+
     /// Runs a query. The caller must know that this replica is up to date.
     public CompletableFuture<NodeAnswer> query(byte[] operation) {
         if (!loaded.isEmpty()) {

@@ -40,6 +40,7 @@ public final class Types {
             return switch (info.type()) {
                 case "priority-queue" ->
                     Map.of("size", reader.priorityQueue(info.name(), Codec.raw(info.codecs().getLast())).open().size());
+                case "topic" -> Map.of("size", reader.topic(info.name(), Codec.raw(info.codecs().getLast())).open().size());
                 case "graph" -> Map.of("size", reader.graph(info.name(), Codec.raw(info.codecs().getLast())).open().edgeCount());
                 default -> of(info).map(structure -> structure.contents().size(reader, structure)).orElse(Map.of());
             };

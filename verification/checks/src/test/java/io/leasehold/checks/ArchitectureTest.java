@@ -70,6 +70,7 @@ final class ArchitectureTest {
                     "client.data", "client.view", "client.call", "client.session", "client.wait", "client.lookup"),
             "structures", List.of("retry", "memory", "value", "events", "replicated.protocol", "format.map", "format.queue",
                     "format.machine", "format.work", "format.counter", "protocol.call", "protocol.map", "protocol.sorted", "protocol.work",
+                    "protocol.topic",
                     "protocol.holds", "object", "node", "node.holds", "node.map", "node.cache", "node.queue", "node.work", "node.machine",
                     "node.provider", "client.async", "client.memory", "client.handle", "client.cluster", "client.type", "client.map.state",
                     "client.map.change", "client.map.called", "client.map.resize", "client.map.onesided", "client.map.mapped",
@@ -77,7 +78,7 @@ final class ArchitectureTest {
                     "client.map.engine", "client.map.store", "client.map.partitioned", "client.map.replicated", "client.map",
                     "client.map.load", "client.map.view", "client.map.async", "client.queue", "client.queue.async", "client.bytes",
                     "client.counter", "client.holds", "client.earlier.durable", "client.earlier.leased",
-                    "client.lock", "client.machine", "client.sorted",
+                    "client.lock", "client.machine", "client.sorted", "client.topic",
                     "client.work", "client.arena", "admin.inventory", "backup", "admin.rebalance"));
 
     private static final JavaClasses CLASSES =

@@ -52,6 +52,12 @@ public interface Machine<S, O, R> extends ObjectType<S, O, R> {
         return 0;
     }
 
+    /// A number, 0 or more, that changes whenever a parked query may have a new result. A client parks its query with the last that it
+    /// knows, and the write that changes the number completes the query.
+    default long progress(S state) {
+        return 0;
+    }
+
     /// About how much an operation of `lengthBytes` adds to [#sizeBytes]; 0 if a full node may run it.
     default long growthBytes(O operation, int lengthBytes) {
         return mayGrow(operation) ? Math.max(1, lengthBytes) : 0;

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.client.cluster;
 
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.protocol.call.MachineOperation;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Begun;
@@ -9,6 +10,7 @@ import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -47,6 +49,21 @@ public interface MachineStore extends Share.Store {
 
     /// Completes when the machine's first or second condition may hold. It does not block.
     CompletableFuture<?> watch(boolean isSecond, @Nullable Idle last);
+
+    /// Parks a query until the machine's progress is not `seen`, and returns its encoded result. It neither connects nor retries. If the
+    /// future fails or is empty, [#apply] has to run the query, and reports what is wrong. The result may come from a replica that lags.
+    /// Cancelling the future withdraws the query, and what depends on the future must not block.
+    ///
+    /// @param lingerNanos how long the calling thread may stay to receive the result itself
+    CompletableFuture<Optional<byte[]>> park(long seen, byte[] query, long lingerNanos);
+
+    /// Returns the result of a parked call. Unlike a plain dependent stage, it passes a cancellation back.
+    static CompletableFuture<Optional<byte[]>> resultOf(CompletableFuture<byte[]> call, Function<byte[], NodeAnswer> decoding) {
+        CompletableFuture<Optional<byte[]>> result = call.thenApply(
+                response -> decoding.apply(response) instanceof NodeAnswer.Data(byte[] bytes) ? Optional.of(bytes) : Optional.empty());
+        CompletableFuture<?> _ = result.whenComplete((_, _) -> call.cancel(false));
+        return result;
+    }
 
     String name();
 

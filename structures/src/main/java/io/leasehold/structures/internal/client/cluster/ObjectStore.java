@@ -14,6 +14,8 @@ import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -117,6 +119,14 @@ public final class ObjectStore implements MachineStore {
     @Override
     public CompletableFuture<?> watch(boolean isSecond, @Nullable Idle last) {
         return client.await(structure.places().getFirst(), isSecond);
+    }
+
+    @Override
+    public CompletableFuture<Optional<byte[]>> park(long seen, byte[] query, long lingerNanos) {
+        Place place = structure.places().getFirst();
+        Request.Follow request = new Request.Follow(seen, new Request.Query(place.slot(), trustsClocks, query));
+        return MachineStore.resultOf(client.park(LogPosition.NONE, place.group(), request, Duration.ofNanos(ClusterClient.ATTEMPT_NANOS),
+                lingerNanos), response -> Response.decode(response).answer());
     }
 
     @Override

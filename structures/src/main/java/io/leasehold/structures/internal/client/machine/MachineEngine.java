@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
 public final class MachineEngine implements Engine<MachineEngine> {
     private static final Duration PARK_MAX = Duration.ofSeconds(2);
     private static final Duration PARK_TIMEOUT = PARK_MAX.plusSeconds(4);
+    private static final int FOLLOW_MILLIS = 20_000;
+    /// A ping finds a broken stream much sooner.
+    private static final Duration FOLLOW_TIMEOUT = Duration.ofMillis(2L * FOLLOW_MILLIS);
     /// Most calls that go on in the background are done by then, and the caller reads the response itself.
     private static final long LINGER_NANOS = 1_000_000;
 
@@ -240,6 +243,13 @@ public final class MachineEngine implements Engine<MachineEngine> {
                 .i32(Math.clamp(deadline.remaining().toMillis(), 1, (int) PARK_MAX.toMillis())).u8(Byte.toUnsignedInt(verb)).i64(ticket)
                 .toBytes();
         return Objects.requireNonNull(link.node()).park(ResidentCaller.PARKING, request, false, PARK_TIMEOUT, lingerNanos);
+    }
+
+    /// See [MachineStore#park].
+    CompletableFuture<byte[]> follow(long seen, byte[] query, long lingerNanos) {
+        byte[] request = ByteBuffer.allocate(3 + Integer.BYTES + Long.BYTES + query.length).put(StructureCalls.VERSION)
+                .put(StructureCalls.PARK).putInt(FOLLOW_MILLIS).put(MachineCalls.FOLLOW).putLong(seen).put(query).array();
+        return Objects.requireNonNull(link.node()).park(ResidentCaller.PARKING, request, false, FOLLOW_TIMEOUT, lingerNanos);
     }
 
     /// The answer in the response to a parked request.

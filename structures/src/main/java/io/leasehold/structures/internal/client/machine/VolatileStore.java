@@ -78,6 +78,13 @@ public final class VolatileStore implements MachineStore {
     }
 
     @Override
+    public CompletableFuture<Optional<byte[]>> park(long seen, byte[] query, long lingerNanos) {
+        MachineEngine engine = calls.handle().liveEngine();
+        return engine == null ? CompletableFuture.completedFuture(Optional.empty())
+                : MachineStore.resultOf(engine.follow(seen, query, lingerNanos), MachineEngine::answerIn);
+    }
+
+    @Override
     public String name() {
         return structure.name();
     }

@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.object.FencedMapType;
 import io.leasehold.structures.internal.object.GraphType;
 import io.leasehold.structures.internal.object.PriorityQueueType;
+import io.leasehold.structures.internal.object.TopicType;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.Optional;
 
@@ -16,6 +17,7 @@ import java.util.Optional;
 public record ObjectKind(String name, String typeName) implements MachineKind {
     public static final ObjectKind PRIORITY_QUEUE = new ObjectKind("priority-queue", PriorityQueueType.NAME);
     public static final ObjectKind GRAPH = new ObjectKind("graph", GraphType.NAME);
+    public static final ObjectKind TOPIC = new ObjectKind("topic", TopicType.NAME);
     public static final ObjectKind ARENA = new ObjectKind("replicated-arena", FencedMapType.NAME);
 
     /// Describes one that has `KeyedOperation`s.

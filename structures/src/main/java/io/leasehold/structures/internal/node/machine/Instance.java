@@ -61,6 +61,7 @@ public final class Instance<S, O, R> {
     /// Completes when the type is done with the last snapshot. No other is captured before, so code that hangs keeps only one thread.
     private volatile CompletableFuture<?> lastSnapshot = CompletableFuture.completedFuture(true);
     private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, 0, 0);
+    private volatile long progress;
     private Machine.Context context;
 
     /// What the machine said after the last entry, for other threads.
@@ -147,12 +148,18 @@ public final class Instance<S, O, R> {
     private void measure() {
         // An absurd estimate must not overflow the node's sums.
         sizeBytes = Math.clamp(type.sizeBytes(state), 0, 1L << 44);
+        progress = type.progress(state);
         outlook = new Outlook(type.dueMicros(state), type.readyMicros(state, false), type.readyMicros(state, true));
     }
 
     /// From when [#apply] has something to do even without operations.
     public long dueMicros() {
         return outlook.dueMicros;
+    }
+
+    /// See [Machine#progress].
+    public long progress() {
+        return progress;
     }
 
     /// See [Machine#readyMicros].

@@ -32,6 +32,7 @@ final class MachineService implements Service {
     private final VolatileMachine machine;
     private final Tickets tickets;
     private final MoveSeal seal;
+    private final ParkedQueries queries;
     private @Nullable SnapshotPages export;
     /// Whether a client has called that cannot follow a move.
     private boolean hasEarlierUsers;
@@ -41,6 +42,7 @@ final class MachineService implements Service {
         this.format = format;
         this.machine = machine;
         tickets = new Tickets(memory);
+        queries = new ParkedQueries(memory, machine);
         seal = new MoveSeal(memory::nanos);
         memory.chores().own(MachineRoot.readyWord(memory.root(), false));
         memory.chores().own(MachineRoot.readyWord(memory.root(), true));
@@ -52,6 +54,7 @@ final class MachineService implements Service {
         hasEarlierUsers |= isEarlier && mayWrite;
         byte verb = isEarlier ? WorkFormat.earlierVerbOf(call) : call.get();
         NodeAnswer answer = answer(verb, call, mayWrite);
+        queries.noteChange();
         if (isEarlier) {
             byte[] bare = WorkFormat.earlierResultsOf(verb, answer);
             results.room(bare.length).put(bare);
@@ -190,6 +193,10 @@ final class MachineService implements Service {
     @Override
     public CompletableFuture<byte[]> park(ByteBuffer call, long waitNanos) {
         byte verb = call.get();
+        if (verb == MachineCalls.FOLLOW) {
+            seal.admit(false);
+            return queries.park(call.getLong(), restOf(call), waitNanos);
+        }
         if (verb != MachineCalls.AWAIT && verb != MachineCalls.EXPECT) {
             throw new Declined("the structure has no such query that waits");
         }
@@ -202,7 +209,7 @@ final class MachineService implements Service {
         return response;
     }
 
-    private static byte[] responseOf(NodeAnswer answer) {
+    static byte[] responseOf(NodeAnswer answer) {
         return Bytes.concat(new byte[] {StructureCalls.DONE}, encode(answer));
     }
 

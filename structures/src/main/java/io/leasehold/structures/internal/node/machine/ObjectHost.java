@@ -8,6 +8,7 @@ import io.leasehold.structures.internal.object.GraphType;
 import io.leasehold.structures.internal.object.Machine;
 import io.leasehold.structures.internal.object.PriorityQueueType;
 import io.leasehold.structures.internal.object.SortedMapType;
+import io.leasehold.structures.internal.object.TopicType;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -34,7 +35,8 @@ public final class ObjectHost implements AutoCloseable {
     private static final Duration STALL_MAX = Duration.ofSeconds(10);
     /// The machines that every node has.
     private static final List<ObjectType<?, ?, ?>> LIBRARY =
-            List.of(new SortedMapType(), new FencedMapType(), new GraphType(), new PriorityQueueType(), new WorkObjectType());
+            List.of(new SortedMapType(), new FencedMapType(), new GraphType(), new PriorityQueueType(), new WorkObjectType(),
+                    new TopicType());
 
     private final Map<List<String>, Machine<?, ?, ?>> types = new HashMap<>();
     private final ObjectWorkers workers;

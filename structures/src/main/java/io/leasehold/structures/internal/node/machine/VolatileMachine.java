@@ -217,6 +217,12 @@ final class VolatileMachine {
         }
     }
 
+    /// See [Machine#progress]; -1 while it runs no query.
+    long progress() {
+        Instance<?, ?, ?> running = instance;
+        return running == null || isLoading ? -1 : running.progress();
+    }
+
     /// See [Machine#readyMicros].
     long readyMicros(boolean isSecond) {
         Instance<?, ?, ?> running = instance;

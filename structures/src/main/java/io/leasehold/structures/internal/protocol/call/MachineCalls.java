@@ -14,6 +14,7 @@ package io.leasehold.structures.internal.protocol.call;
 /// Seal      = 137:u8 move:i64 isNew:u8        an update that bans changes for 3 s; Data has timeMicros:i64 bytes:i64 hasEarlierUsers:u8
 /// Unseal    = 138:u8 move:i64 word:i64        an update; unless the word is 0, the machine is from now on where that leads
 /// Arrive    = 139:u8 timeMicros:i64 bytes:i64      an update before the first Load of a move, with what Seal has said
+/// Follow    = 144:u8 seen:i64 operation       parked; a query that runs once `Machine.progress` is not `seen`, or else Unsure
 /// ```
 ///
 /// The results are a `NodeAnswer`. `Value` has the *ticket* of a call that goes on in the background, and `Unsure` says to call again.
@@ -31,6 +32,7 @@ public final class MachineCalls {
     public static final byte SEAL = (byte) 137;
     public static final byte UNSEAL = (byte) 138;
     public static final byte ARRIVE = (byte) 139;
+    public static final byte FOLLOW = (byte) 144;
 
     private MachineCalls() {
     }

@@ -70,6 +70,11 @@ public record Request(long cluster, int group, Body body, Premise premise) {
         }
     }
 
+    /// Has a node after 0.5.0 run a query once the machine's progress is not `seen`, on a copy that may lag. After about a second it is a
+    /// plain [Query].
+    public record Follow(long seen, Query query) implements Body {
+    }
+
     /// Asks any node which objects it can run: `Support`.
     public record Types() implements Body {
     }
@@ -210,6 +215,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 34 -> new Errand(in.i32(), Operation.decode(in));
             case 35 -> new Fetch(in.i32(), in.list(Decoder::bytes));
             case 36 -> new Clear(Command.decode(in), in.i32(), in.i32());
+            case 40 -> new Follow(in.i64(), new Query(in.i32(), in.bool(), in.bytes()));
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -230,6 +236,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Demands _ -> out.u8(11);
             case Names names -> out.u8(6).text(names.after);
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
+            case Follow(long seen, Query query) -> out.u8(40).i64(seen).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
             case LogRevision _ -> out.u8(12);

@@ -23,6 +23,8 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     public static final List<String> SORTED_MAP_TYPE = List.of("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
     public static final List<String> WORK_QUEUE_TYPE = List.of("leasehold/work-queue/1", "work-operation/1", "work-result/1");
 
+    /// A topic names the codec of its messages in place of that of its results.
+    public static final List<String> TOPIC_TYPE = List.of("leasehold/topic/1", "topic-operation/1", "topic-result/1");
     /// A structure with these operations names the codec of its keys in place of that of its results.
     public static final String KEYED_OPERATIONS = "leasehold/keyed-operation/1";
     public static final long WITH_EVENTS = 1;
@@ -84,6 +86,9 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     /// The signature of an object's type.
     public List<String> type() {
+        if (libraryType().equals(TOPIC_TYPE.getFirst())) {
+            return TOPIC_TYPE;
+        }
         if (isKeyed()) {
             return List.of(codecs.getFirst(), KEYED_OPERATIONS, SORTED_MAP_TYPE.getLast());
         }

@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Follows the event logs of a map, and passes their events on one at a time. Thread-safe.
+/// Follows the event logs of a map or a topic, and passes their events on one at a time. Thread-safe.
 ///
 /// Each partition has one read parked at its node, and parks the next when the listener has had the page. A reader therefore has a thread
 /// only while it delivers, or while it takes the long way: a plain read, which connects, follows a move, works off a backlog and
@@ -45,6 +45,7 @@ public final class EventReader {
     private final LongSupplier clock;
     private final Consumer<ChangeEvent> listener;
     private final Runnable onMissed;
+    private final Runnable onEnd;
     private final Threads.Starter threads;
     /// The context class loader of the thread that has subscribed. A job would otherwise get that of the thread which read the response.
     private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -84,13 +85,16 @@ public final class EventReader {
     }
 
     /// Creates a follower; [#start()] must follow.
+    ///
+    /// @param onEnd runs when it is closed or has failed, perhaps more than once
     public EventReader(String name, Share<? extends EventSource> source, LongSupplier clock, Consumer<ChangeEvent> listener,
-            Runnable onMissed) {
+            Runnable onMissed, Runnable onEnd) {
         this.name = name;
         this.source = source;
         this.clock = clock;
         this.listener = listener;
         this.onMissed = onMissed;
+        this.onEnd = onEnd;
         threads = Threads.listener("leasehold-events-" + name);
     }
 
@@ -312,5 +316,6 @@ public final class EventReader {
     private void withdraw() {
         source.unwatchClose(closer);
         cursors.forEach(Cursor::withdraw);
+        onEnd.run();
     }
 }

@@ -1,0 +1,210 @@
+package io.leasehold.structures.internal.object;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.structures.ObjectType;
+import io.leasehold.structures.internal.protocol.topic.TopicOperation;
+import io.leasehold.structures.internal.protocol.topic.TopicOperation.Retain;
+import io.leasehold.structures.internal.protocol.topic.TopicPage;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import java.io.DataInput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the latest messages of a topic. It knows no reader, so none can stall a publisher or make it grow. Not thread-safe.
+///
+/// Positions grow, and come from the publishers' clocks and random bits. A topic that is restored or created again thus does not give an
+/// old position to a new message, and a reader whose position it does not have has met a gap.
+///
+/// ```
+/// snapshot = messagesMax:i32 bytesMax:i64 microsMax:i64 now:i64 lead:i64 floor:i64 count:i32 (position:i64 micros:i64 bytes)*
+/// ```
+public final class TopicHistory {
+    private static final Retain DEFAULT = new Retain(1 << 16, 8 << 20, Long.MAX_VALUE);
+    /// About what a message takes of the heap besides its bytes.
+    static final int MESSAGE_BYTES = 64;
+    private static final int SLOTS_MIN = 4;
+    /// Old messages leave in steps of this length, since each step of a replicated topic is an entry of its log.
+    private static final long STEP_MICROS = 1_000_000;
+
+    private Retain bounds = DEFAULT;
+    private @Nullable Kept[] ring = new Kept[SLOTS_MIN];
+    private int head;
+    private int count;
+    private long bytes;
+    /// The position of the last message that has left.
+    private long floor;
+    private long nowMicros;
+    /// How far its time is ahead of the host's, which may be earlier after a restore.
+    private long leadMicros;
+
+    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares messages.
+    private record Kept(long position, long micros, byte[] bytes) {
+    }
+
+    TopicHistory() {
+    }
+
+    private Kept at(int index) {
+        return Objects.requireNonNull(ring[(head + index) & (ring.length - 1)]);
+    }
+
+    private long positionBefore(int index) {
+        return index == 0 ? floor : at(index - 1).position;
+    }
+
+    long last() {
+        return positionBefore(count);
+    }
+
+    int count() {
+        return count;
+    }
+
+    long sizeBytes() {
+        return bytes + (long) MESSAGE_BYTES * count;
+    }
+
+    void publish(long stamp, List<byte[]> messages) {
+        // The step stays random behind a publisher whose clock was ahead.
+        long position = Math.max(stamp, last() + 1 + (stamp & ((1 << TopicOperation.RANDOM_BITS) - 1)));
+        for (byte[] message : messages) {
+            add(new Kept(position++, nowMicros, message));
+        }
+        trim();
+    }
+
+    private void add(Kept message) {
+        if (count == ring.length) {
+            resize(2 * count);
+        }
+        ring[(head + count++) & (ring.length - 1)] = message;
+        bytes += message.bytes.length;
+    }
+
+    private Kept[] copy(int slots) {
+        Kept[] all = new Kept[slots];
+        for (int i = 0; i < count; i++) {
+            all[i] = at(i);
+        }
+        return all;
+    }
+
+    private void resize(int slots) {
+        ring = copy(slots);
+        head = 0;
+    }
+
+    void retain(Retain stated) {
+        bounds = new Retain(stated.messages() == 0 ? bounds.messages() : stated.messages(),
+                stated.bytes() == 0 ? bounds.bytes() : stated.bytes(), stated.micros() == 0 ? bounds.micros() : stated.micros());
+        trim();
+    }
+
+    void advance(long hostMicros) {
+        leadMicros = Math.max(leadMicros, nowMicros - hostMicros);
+        nowMicros = hostMicros + leadMicros;
+        trim();
+    }
+
+    long dueMicros() {
+        return count == 0 || bounds.micros() > Long.MAX_VALUE / 2 ? Long.MAX_VALUE
+                : at(0).micros - leadMicros + bounds.micros() + STEP_MICROS;
+    }
+
+    /// The last message may exceed the bound in bytes, since no subscriber could get it otherwise.
+    private void trim() {
+        while (count > bounds.messages() || (count > 1 && bytes > bounds.bytes())
+                || (count > 0 && nowMicros - at(0).micros > bounds.micros())) {
+            floor = at(0).position;
+            bytes -= at(0).bytes.length;
+            ring[head] = null;
+            head = (head + 1) & (ring.length - 1);
+            count--;
+        }
+        if (ring.length > SLOTS_MIN && count < ring.length / 4) {
+            resize(Math.max(SLOTS_MIN, 4 * Integer.highestOneBit(count)));
+        }
+    }
+
+    TopicPage read(long after, int bytesMax) {
+        int index = indexBehind(after);
+        if (positionBefore(index) != after) {
+            return new TopicPage(positionBefore(index), last(), true, List.of());
+        }
+        List<TopicPage.Message> page = new ArrayList<>();
+        for (long pageBytes = 0; index < count && pageBytes < bytesMax; index++) {
+            page.add(new TopicPage.Message(at(index).position, at(index).bytes));
+            pageBytes += Long.BYTES + Integer.BYTES + at(index).bytes.length;
+        }
+        return new TopicPage(positionBefore(index), last(), false, page);
+    }
+
+    private int indexBehind(long position) {
+        int low = 0;
+        int high = count;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (at(middle).position <= position) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    ObjectType.Snapshot capture() {
+        byte[] header = new Encoder().i32(bounds.messages()).i64(bounds.bytes()).i64(bounds.micros()).i64(nowMicros).i64(leadMicros)
+                .i64(floor).i32(count).toBytes();
+        Kept[] all = copy(count);
+        return out -> {
+            out.write(header);
+            for (Kept message : all) {
+                out.writeLong(message.position);
+                out.writeLong(message.micros);
+                out.writeInt(message.bytes.length);
+                out.write(message.bytes);
+            }
+        };
+    }
+
+    static TopicHistory restore(DataInput in) throws IOException {
+        TopicHistory history = new TopicHistory();
+        for (int left = history.readHeader(in); left > 0; left--) {
+            Kept message = readMessage(in);
+            Preconditions.checkArgument(message.position > history.last(), "the positions of a topic's snapshot do not grow");
+            history.add(message);
+        }
+        return history;
+    }
+
+    static long sizeOf(DataInput in) throws IOException {
+        long size = 0;
+        for (int left = new TopicHistory().readHeader(in); left > 0; left--) {
+            size += MESSAGE_BYTES + readMessage(in).bytes.length;
+        }
+        return size;
+    }
+
+    /// Returns how many messages follow.
+    private int readHeader(DataInput in) throws IOException {
+        retain(new Retain(in.readInt(), in.readLong(), in.readLong()));
+        nowMicros = in.readLong();
+        leadMicros = in.readLong();
+        floor = in.readLong();
+        return in.readInt();
+    }
+
+    private static Kept readMessage(DataInput in) throws IOException {
+        long position = in.readLong();
+        long micros = in.readLong();
+        int length = in.readInt();
+        Preconditions.checkArgument(length >= 0 && length <= TopicOperation.MESSAGE_BYTES_MAX, "a topic's snapshot is damaged");
+        byte[] message = new byte[length];
+        in.readFully(message);
+        return new Kept(position, micros, message);
+    }
+}
