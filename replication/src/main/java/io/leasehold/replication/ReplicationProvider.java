@@ -436,7 +436,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         }
         return switch (request.body()) {
             case Request.Propose(Command command) when command.operation() instanceof Operation.Configure change -> change.isQuery()
-                    ? proposer.settings(slot, spec)
+                    ? proposer.settings(slot, spec) : spec.isRateLimiter() ? proposeIfAllCurrent(call, command, proposer, spec)
                     : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
             case Request.Propose(Command command) -> command.operation() instanceof Operation.GiveBack
                     ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, call.bytes());
@@ -456,9 +456,11 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             return CompletableFuture.completedFuture(proposer.redirect());
         }
         LockTable locks = Objects.requireNonNull(host.groups()).catalogue().locks();
+        if (locks.takesClaims()) {
+            return proposer.propose(command, spec, call.bytes());
+        }
         return CompletableFuture.supplyAsync(() -> LogRevisions.mayLog(locks, host.members()), raftThreads).thenCompose(mayLog -> mayLog
-                ? proposer.propose(command, spec, call.bytes())
-                : now(new NodeAnswer.Invalid("a member runs 0.5.0 or earlier, or has not responded yet")));
+                ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_CURRENT));
     }
 
     private CompletableFuture<Response> onObject(Origin call, Request.Body body, Proposer proposer, int slot, Spec spec) {

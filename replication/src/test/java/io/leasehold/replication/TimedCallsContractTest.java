@@ -91,7 +91,7 @@ final class TimedCallsContractTest {
             "Job\\.(release|renew)", "Lease\\.extend", "LeaseRequest\\.(of|read|write|withMaxLife)", "LeasedAllocation\\.(of|withMaxLife)",
             "Session\\.(acquireRead|acquireWrite|allocateLeased|takeFreeLock|takeFreeLockWithin)", "RemoteHeap\\.leaseChunk",
             "Cluster\\.(watch|setIdleTimeout)", "Discovery\\.open", "MemoryNode\\.join", "(Backups|GroupMoves)\\.of",
-            "Backups\\.loadObject");
+            "RemoteRateLimiter\\.setRate", "Backups\\.loadObject");
 
     /// Ends a simulation, which would otherwise wait for the timers of an hour.
     private static final class Passed extends RuntimeException {

@@ -21,6 +21,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.QueueBuilder;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.RemoteRateLimiter;
 import io.leasehold.structures.RemoteWorkQueue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,6 +88,16 @@ final class TimedMethods {
             receive("receive(Duration)", false, RemoteWorkQueue::receive),
             receive("receive(int,Duration)", false, (jobs, time) -> jobs.receive(2, time)),
             receive("receiveDeadLetter(Duration)", true, RemoteWorkQueue::receiveDeadLetter),
+            permit("RemoteRateLimiter.tryAcquire(Object,int,Duration)", End.EITHER, (limiter, time) -> limiter.tryAcquire(1, 1, time)),
+            permit("Async.tryAcquire(Object,int,Duration)", End.TIME, (limiter, time) -> limiter.async().tryAcquire(1, 1, time).get()),
+            permit("RemoteRateLimiter.acquire(Object)", End.INTERRUPT, (limiter, _) -> {
+                limiter.acquire(1);
+                return true;
+            }),
+            permit("RemoteRateLimiter.acquire(Object,int)", End.INTERRUPT, (limiter, _) -> {
+                limiter.acquire(1, 1);
+                return true;
+            }),
             new Row("JobWorker.stop(Duration)", End.TIME, site -> {
                 JobWorker worker = jobsAt(site).work(1, _ -> { });
                 return new Trial(() -> worker.stop(site.time), _ -> worker.whenEnded().get());
@@ -116,6 +127,18 @@ final class TimedMethods {
 
     static Stream<Row> all() {
         return Stream.concat(OF_STRUCTURES.stream(), OF_SESSIONS.stream());
+    }
+
+    private static Row permit(String method, End end, Use<RemoteRateLimiter<Integer>> use) {
+        return new Row(method, end, site -> {
+            var builder = site.client.rateLimiter(site.name, Codec.INT).rate(2, HOUR).timeout(HOUR);
+            RemoteRateLimiter<Integer> limiter = (site.client.session().isDurable() ? builder.replicas(1) : builder).open();
+            assertThat(limiter.tryAcquire(0)).isTrue();
+            return new Trial(() -> use.of(limiter, site.time), outcome -> {
+                assertThat(outcome).isInstanceOf(Exception.class);
+                assertThat(limiter.tryAcquire(1)).as("the call has taken one permit at most").isTrue();
+            });
+        });
     }
 
     @SuppressWarnings("LockNotBeforeTry") // The node hangs, so the call never gets the lock.

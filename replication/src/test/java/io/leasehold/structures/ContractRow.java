@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.primitives.Longs;
 import io.leasehold.replication.Ledger;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -97,6 +98,10 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
         }), new ContractRow("topic", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
             var topic = (backing == Backing.REPLICATED ? client.topic(name, codec).replicas(1) : client.topic(name, codec)).open();
             return new Opened(topic, () -> topic.publish(newValue()), null, () -> topic.async().publish(newValue()));
+        }), new ContractRow("rate-limiter", backing, "RateLimiterBuilder.timeout", (client, name, codec) -> {
+            var builder = client.rateLimiter(name, codec).rate(5, Duration.ofHours(1));
+            var limiter = (backing == Backing.REPLICATED ? builder.replicas(1) : builder).open();
+            return new Opened(limiter, () -> limiter.tryAcquire(newValue()), null, () -> limiter.async().tryAcquire(newValue()));
         }), new ContractRow("graph", backing, "ObjectBuilder.timeout", (client, name, codec) -> {
             var graph = open(client.graph(name, codec), backing);
             return new Opened(graph, () -> graph.addEdge(newValue(), newValue()));

@@ -205,6 +205,11 @@ public final class Leasehold implements AutoCloseable {
                 .readingSettings(ElementShape.matters(elements));
     }
 
+    /// Begins to open the [RemoteRateLimiter] `name`.
+    public <K> RateLimiterBuilder<K> rateLimiter(String name, Codec<K> keys) {
+        return new RateLimiterBuilder<>(this, name, keys);
+    }
+
     /// Begins to open the [RemoteGraph] `name`.
     public <V> ObjectBuilder<RemoteGraph<V>> graph(String name, Codec<V> vertices) {
         return new ObjectBuilder<>(this, ObjectKind.GRAPH.withKeys(name, vertices),

@@ -11,6 +11,7 @@ import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /// A handle of an object whose code is an [ObjectType]. With replicas it is durable. Operations are linearizable. Thread-safe.
 ///
@@ -67,6 +68,11 @@ public final class ReplicatedObject<O, R> implements RemoteStructure {
             return workers.run(new AsyncOperation<>(isQuery ? Kind.READ : Kind.WRITE, bytes.length),
                     () -> ArrayCodec.decode(results, store.get().apply(what, bytes, isQuery)));
         });
+    }
+
+    /// As [#applyAsync], for a change that may take several operations.
+    <T> CompletableFuture<T> writeAsync(int bytes, Supplier<T> change) {
+        return workers.run(new AsyncOperation<>(Kind.WRITE, bytes), change);
     }
 
     /// Starts the timeout of an update that takes several operations.

@@ -61,7 +61,7 @@ public final class StructureInfo {
     }
 
     /// What it is: `map`, `queue`, `work-queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map`, `cache`, `priority-queue`,
-    /// `graph`, `topic`, `replicated-arena` or `other`. Later releases add more.
+    /// `graph`, `topic`, `rate-limiter`, `replicated-arena` or `other`. Later releases add more.
     public String type() {
         return description.type().name();
     }

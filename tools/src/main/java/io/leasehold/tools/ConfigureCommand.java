@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
 
 /// Changes the settings that a structure stores, as an opener does that states them.
 @Command(name = "configure", mixinStandardHelpOptions = true,
-        description = {"Changes the settings of a cache, a queue or a work queue while it is in use, and prints them.",
+        description = {"Changes the settings of a cache, a queue, a work queue or a rate limiter while it is in use, and prints them.",
             "A program that states a setting sets it again when it next opens the structure."})
 final class ConfigureCommand implements Callable<Integer> {
     @Mixin
@@ -64,6 +64,12 @@ final class ConfigureCommand implements Callable<Integer> {
     @Option(names = "--max-deliveries", paramLabel = "N", description = "for a work queue")
     private @Nullable Integer maxDeliveries;
 
+    @Option(names = "--permits", paramLabel = "N", description = "for a rate limiter: how many each key gets within the period")
+    private @Nullable Integer permits;
+
+    @Option(names = "--period", paramLabel = "TIME", description = "for a rate limiter")
+    private @Nullable Duration period;
+
     /// What the structure is to have afterwards, as [#settingsOf] names it.
     private final Map<String, Long> wanted = new LinkedHashMap<>();
 
@@ -72,7 +78,10 @@ final class ConfigureCommand implements Callable<Integer> {
         return io.runOnExisting(client -> {
             StructureInfo info = Client.require(client, name);
             wanted.clear();
+            Preconditions.checkArgument(info.type().equals("rate-limiter") || (permits == null && period == null),
+                    "--permits and --period are for a rate limiter, not for the %s", info);
             switch (info.type()) {
+                case "rate-limiter" -> configureRate(client, info);
                 case "cache" -> configureCache(client, info);
                 case "queue" -> configureQueue(client, info);
                 case "work-queue" -> configureWorkQueue(client, info);
@@ -97,11 +106,28 @@ final class ConfigureCommand implements Callable<Integer> {
 
     /// Those that are set, with the names that `info` gives them.
     private static Map<String, Long> settingsOf(StructureInfo info) {
+        if (info.type().equals("rate-limiter")) {
+            return rateOf(info);
+        }
         List<String> fixed = List.of("slotsPerSegment", "visibilityNanos");
         boolean isBounded = info.capacity() != (info.type().equals("queue") ? QueueOptions.UNBOUNDED : Long.MAX_VALUE);
         return Maps.filterValues(ImmutableMap.<String, Long>builder().put("capacity", isBounded ? info.capacity() : 0)
                 .put("visibilityMillis", info.visibility().toMillis())
                 .putAll(Maps.filterKeys(Backups.optionsOf(info), option -> !fixed.contains(option))).buildOrThrow(), value -> value != 0);
+    }
+
+    static Map<String, Long> rateOf(StructureInfo limiter) {
+        return ImmutableMap.of("permits", limiter.capacity(), "periodMillis", limiter.visibility().toMillis());
+    }
+
+    private void configureRate(Leasehold client, StructureInfo info) {
+        refuse(info, "--permits and --period", maximumSize, maximumBytes, afterWrite, afterAccess, capacity, visibility, maxDeliveries);
+        if (permits != null || period != null) {
+            Duration time = Objects.requireNonNullElse(period, info.visibility());
+            wanted.put("periodMillis", time.toMillis());
+            client.rateLimiter(name, Codec.raw(info.codecs().getLast()))
+                    .rate((int) want("permits", permits == null ? info.capacity() : permits), time).open().close();
+        }
     }
 
     private static void refuse(StructureInfo info, String takes, @Nullable Object... others) {

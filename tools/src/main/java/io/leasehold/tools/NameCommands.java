@@ -43,10 +43,13 @@ final class NameCommands {
         if (info.partitions() > 1) {
             fields.put("partitions", info.partitions());
         }
-        if (info.capacity() > 0 && (info.kind() != Kind.QUEUE || info.capacity() != QueueOptions.UNBOUNDED)) {
+        boolean hasRate = info.type().equals("rate-limiter");
+        if (hasRate) {
+            fields.putAll(ConfigureCommand.rateOf(info));
+        } else if (info.capacity() > 0 && (info.kind() != Kind.QUEUE || info.capacity() != QueueOptions.UNBOUNDED)) {
             fields.put("capacity", info.capacity());
         }
-        if (!info.visibility().isZero()) {
+        if (!hasRate && !info.visibility().isZero()) {
             fields.put("visibilityMillis", info.visibility().toMillis());
         }
         if (info.bytes() > 0) {

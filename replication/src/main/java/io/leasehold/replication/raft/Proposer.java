@@ -12,6 +12,7 @@ import io.leasehold.replication.state.ObjectReplicaState;
 import io.leasehold.replication.state.ReplicaState;
 import io.leasehold.replication.state.Structures;
 import io.leasehold.replication.state.UnattachedStructure;
+import io.leasehold.structures.internal.object.Stamp;
 import io.leasehold.structures.internal.protocol.map.ChangeEvent;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -77,6 +78,9 @@ public final class Proposer {
     private final LeaderLease gate;
     private final LogClock time;
     private final LockExpiry lockExpiry;
+    private final Stamps stamps;
+    /// The last round of ticks.
+    private volatile Future<?> ticks = CompletableFuture.completedFuture(null);
     private final ClientId client = ClientId.randomId();
     private final ProposalQueue<Pending> backlog = new ProposalQueue<>(RatisSettings.ENTRY_BYTES);
     private final Thread thread;
@@ -98,6 +102,8 @@ public final class Proposer {
         final int bytes;
         /// Whether `Full` stands even for what would leave an unattached structure as it is.
         final boolean isProbe;
+        /// Whether the last item needs a stamp. It is set before the proposer's thread sees the request.
+        boolean isStamped;
 
         Pending(List<Entry.Item> items, int bytes, boolean isProbe) {
             this.isProbe = isProbe;
@@ -124,6 +130,7 @@ public final class Proposer {
         gate = new LeaderLease(replica, node.clock());
         time = new LogClock(node.majorityMicros(), replica::timeMicros, node.clock());
         lockExpiry = new LockExpiry(node.clock());
+        stamps = new Stamps(node.clock(), node.random().nextLong());
         confirmedNanos = node.clock().getAsLong();
         thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
     }
@@ -289,7 +296,8 @@ public final class Proposer {
 
     /// Runs a query on this node's copy of an object.
     public CompletableFuture<Response> query(Request.Query query, Spec spec) {
-        return read(query.slot(), spec, query.trustsClocks(), held -> ((ObjectReplicaState) held).query(query.operation()),
+        byte[] operation = node.objects().isStamped(spec) ? stamps.now(term()).onto(query.operation()) : query.operation();
+        return read(query.slot(), spec, query.trustsClocks(), held -> ((ObjectReplicaState) held).query(operation),
                 () -> new UnattachedStructure(spec, node.objects()).query(query.operation()));
     }
 
@@ -430,6 +438,33 @@ public final class Proposer {
         if (backlog.size() == 0 && (isDueWithin(0) || mustForget())) {
             backlog.add(new Pending(List.of(), 0, false), 0);
         }
+        tickObjects();
+    }
+
+    /// A stamped machine gets its time only by operations, and does a bounded part of its work for each.
+    private void tickObjects() {
+        if (!ticks.isDone()) {
+            return;
+        }
+        for (ObjectReplicaState object : alarmedWithin(0)) {
+            CompletableFuture<Response> tick = propose(Stamps.tick(object.slot(), replica.timeMicros()), object.spec(), Stamp.BYTES);
+            ticks = tick;
+            CompletableFuture<Void> _ = tick.thenAccept(response -> {
+                if (response.answer() instanceof NodeAnswer.Data) {
+                    tickObjects();
+                }
+            });
+        }
+    }
+
+    private List<ObjectReplicaState> alarmedWithin(long micros) {
+        return !(replica.contents() instanceof Structures structures) || !isLeader() ? List.of() : structures.objects().stream()
+                .filter(object -> object.alarm() instanceof Stamp alarm && alarm.microsLeftAt(stamps.now(term())) <= micros).toList();
+    }
+
+    /// Whether a stamped machine needs an operation within so much time.
+    boolean hasAlarmWithin(long micros) {
+        return !alarmedWithin(micros).isEmpty();
     }
 
     /// A node that old lanes have filled refuses commands without an entry, and only an entry forgets lanes.
@@ -451,6 +486,8 @@ public final class Proposer {
         List<Entry.Item> items = spec == null || replica.find(slot) != null ? List.of(item)
                 : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
         Pending pending = new Pending(items, bytes + ITEM_BYTES, isProbe);
+        pending.isStamped = spec != null && item instanceof Entry.Run(Command command) && command.operation() instanceof Operation.Invoke
+                && node.objects().isStamped(spec);
         if (!backlog.add(pending, pending.bytes)) {
             pending.complete(redirect());
         }
@@ -492,7 +529,7 @@ public final class Proposer {
 
     private void append(long term, List<Pending> batch) throws InterruptedException {
         long startNanos = node.clock().getAsLong();
-        List<NodeAnswer> answers = submit(term, itemsOf(batch));
+        List<NodeAnswer> answers = submit(term, itemsOf(term, batch));
         long entryNanos = node.clock().getAsLong() - startNanos;
         int callers = batch.size() + backlog.size();
         respond(batch, answers);
@@ -528,7 +565,7 @@ public final class Proposer {
         for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += RatisSettings.ENTRY_BYTES) {
             int to = Math.min(bytes.length, from + RatisSettings.ENTRY_BYTES);
             List<Pending> riders = backlog.takeWithin(RIDERS_BYTES, RIDERS_BYTES);
-            List<Entry.Item> items = itemsOf(riders);
+            List<Entry.Item> items = itemsOf(term, riders);
             items.addAll(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
             items.add(new Entry.Piece(from == 0, to == bytes.length, Arrays.copyOfRange(bytes, from, to)));
             answers = submit(term, items);
@@ -537,9 +574,15 @@ public final class Proposer {
         respond(pending, answers.isEmpty() ? new NodeAnswer.Unsure() : answers.getLast());
     }
 
-    private static List<Entry.Item> itemsOf(List<Pending> batch) {
+    /// An entry counts only in its own term, so the stamps of a log are in the order in which their clocks were read.
+    private List<Entry.Item> itemsOf(long term, List<Pending> batch) {
         List<Entry.Item> items = new ArrayList<>();
-        batch.forEach(pending -> items.addAll(pending.items));
+        for (Pending pending : batch) {
+            items.addAll(pending.items);
+            if (pending.isStamped) {
+                items.add(stamps.onto((Entry.Run) items.removeLast(), term));
+            }
+        }
         return items;
     }
 

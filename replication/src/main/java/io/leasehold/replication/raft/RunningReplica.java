@@ -92,7 +92,7 @@ record RunningReplica(int group, RaftServer.Division division, Proposer proposer
     boolean hasWork(long soonMicros) {
         return !division.getInfo().isAlive() || division.getInfo().getLeaderId() == null
                 || division.getInfo().getLastAppliedIndex() < nextIndex() - 1
-                || proposer.isDueWithin(soonMicros)
+                || proposer.isDueWithin(soonMicros) || proposer.hasAlarmWithin(soonMicros)
                 || (replica().contents() instanceof CatalogueState catalogue && !catalogue.locks().isEmpty());
     }
 

@@ -9,6 +9,7 @@ import io.leasehold.structures.internal.node.machine.Chunks;
 import io.leasehold.structures.internal.node.machine.Instance;
 import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.node.machine.SupervisedSnapshot;
+import io.leasehold.structures.internal.object.Stamp;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
@@ -93,6 +94,16 @@ public final class ObjectReplicaState extends ReplicaState {
     /// Why this replica does not run the object; `null` if it does.
     public @Nullable String suspension() {
         return suspension;
+    }
+
+    /// See [Instance#alarm]. Any thread may ask.
+    public @Nullable Stamp alarm() {
+        Instance<?, ?, ?> running = instance;
+        return running == null || !loaded.isEmpty() ? null : running.alarm();
+    }
+
+    public int slot() {
+        return origin.slot();
     }
 
     /// The failure of a user's type to capture or write a snapshot.

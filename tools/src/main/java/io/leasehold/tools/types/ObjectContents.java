@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -85,6 +86,8 @@ final class ObjectContents implements Contents {
     }
 
     private static Spec spec(Item.Structure structure) {
-        return new Spec(Spec.Kind.OBJECT, structure.name(), structure.codecs(), 0, 0);
+        Spec bare = new Spec(Spec.Kind.OBJECT, structure.name(), structure.codecs(), 0, 0);
+        return !bare.isRateLimiter() ? bare
+                : bare.with(new Operation.Configure(structure.capacity(), TimeUnit.MICROSECONDS.convert(structure.visibility()), 0));
     }
 }

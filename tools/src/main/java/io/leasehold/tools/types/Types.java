@@ -1,8 +1,10 @@
 package io.leasehold.tools.types;
 
+import com.google.common.collect.ImmutableMap;
 import io.leasehold.structures.Backups;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteRateLimiter;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -41,6 +43,10 @@ public final class Types {
                 case "priority-queue" ->
                     Map.of("size", reader.priorityQueue(info.name(), Codec.raw(info.codecs().getLast())).open().size());
                 case "topic" -> Map.of("size", reader.topic(info.name(), Codec.raw(info.codecs().getLast())).open().size());
+                case "rate-limiter" -> {
+                    RemoteRateLimiter.Counts counts = reader.rateLimiter(info.name(), Codec.raw(info.codecs().getLast())).open().counts();
+                    yield ImmutableMap.of("keys", counts.keys(), "granted", counts.granted(), "refused", counts.refused());
+                }
                 case "graph" -> Map.of("size", reader.graph(info.name(), Codec.raw(info.codecs().getLast())).open().edgeCount());
                 default -> of(info).map(structure -> structure.contents().size(reader, structure)).orElse(Map.of());
             };

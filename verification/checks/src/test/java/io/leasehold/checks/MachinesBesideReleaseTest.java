@@ -16,6 +16,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +36,8 @@ final class MachinesBesideReleaseTest {
                 Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {
             assertThatIllegalArgumentException().isThrownBy(client.sortedMap("sorted", KeyOrder.INT, Codec.INT)::open)
                     .withMessageContaining("0.5.0 or earlier");
+            assertThatIllegalArgumentException().isThrownBy(client.rateLimiter("logins", Codec.INT).rate(1, Duration.ofHours(1))::open)
+                    .withMessageContaining("upgrade it to 0.6.0");
             assertThat(client.list()).isEmpty();
         }
     }

@@ -169,7 +169,7 @@ public final class BackupClient {
     ///
     /// @param shapeDigest of the elements of one that [is keyed][Spec#isKeyed]; 0 for none
     public Structure create(Spec object, int replicas, long shapeDigest) {
-        Description wanted = Description.of(StructureTypes.OBJECT, object.name(), object.codecs().toArray(String[]::new));
+        Description wanted = StructureTypes.OBJECT.recognise(object).orElseThrow();
         Structure found = catalogue.open(wanted, HandleSettings.DEFAULT.withReplicas(replicas)).orElseThrow();
         Preconditions.checkState(found.spec().equals(object), "another client has created '%s' meanwhile", object.name());
         if (object.isKeyed() && shapeDigest != 0) {

@@ -5,6 +5,7 @@ import io.leasehold.structures.internal.format.machine.MachineSettings;
 import java.io.DataInput;
 import java.io.IOException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// A deterministic state machine as its host runs it, with or without replicas. It knows nothing of threads, sockets or Raft.
 ///
@@ -45,6 +46,16 @@ public interface Machine<S, O, R> extends ObjectType<S, O, R> {
     /// When [#advance] next has something to do.
     default long dueMicros(S state) {
         return Long.MAX_VALUE;
+    }
+
+    /// Whether each of its operations begins with a [Stamp], which the driver fills in.
+    default boolean isStamped() {
+        return false;
+    }
+
+    /// When a stamped machine next wants a [tick][Stamp#tick], if it does.
+    default @Nullable Stamp alarm(S state) {
+        return null;
     }
 
     /// From when a client that waits for the first or for the second of its two conditions should try again; 0 for now.

@@ -55,6 +55,10 @@ public final class SortedEntries {
         return isDescending ? part.descendingMap() : part;
     }
 
+    Iterator<Map.Entry<byte[], Pieces>> from(byte[] first) {
+        return entries.tailMap(first, true).entrySet().iterator();
+    }
+
     byte @Nullable [] get(byte[] key) {
         Pieces value = entries.get(key);
         return value == null ? null : value.joined();

@@ -20,7 +20,7 @@ public final class StructureTypes {
     /// A structure is of the first kind that recognises it, so a cache comes before a map, and the two most general last.
     public static final List<StructureType> ALL = List.of(CacheType.TYPE, MapType.TYPE, QueueType.TYPE, CounterType.TYPE,
             LockType.TYPE, ArenaType.TYPE, WorkQueueType.TYPE, SORTED_MAP, ObjectKind.PRIORITY_QUEUE, ObjectKind.GRAPH, ObjectKind.ARENA,
-            ObjectKind.TOPIC, OBJECT, MemoryType.TYPE);
+            ObjectKind.TOPIC, ObjectKind.RATE_LIMITER, OBJECT, MemoryType.TYPE);
 
     private StructureTypes() {
     }

@@ -379,6 +379,7 @@ public final class ClusterClient {
             // A leader that refuses without proposing tells no time, and does not know what has become of an earlier attempt.
             if (search.isInDoubt() && response.timeMicros() == 0
                     && (answer instanceof NodeAnswer.Full || answer instanceof NodeAnswer.Failed || answer.equals(Request.NOT_UPGRADED)
+                            || answer.equals(Request.NOT_CURRENT)
                             || (answer instanceof NodeAnswer.Invalid && operation instanceof Operation.GiveBack))) {
                 throw search.inDoubt("the leader has refused the retry", null);
             }
@@ -394,7 +395,7 @@ public final class ClusterClient {
     /// Repeats a request for a while if the leader does not know all members to be of its release. A new cluster takes a moment for that.
     public Response onceUpgraded(RetryDeadline deadline, Supplier<Response> request) {
         Response response = request.get();
-        while (response.answer().equals(Request.NOT_UPGRADED)
+        while ((response.answer().equals(Request.NOT_UPGRADED) || response.answer().equals(Request.NOT_CURRENT))
                 && deadline.elapsedNanos() < Math.min(UPGRADE_WAIT_NANOS, deadline.timeoutNanos() - ATTEMPT_NANOS)) {
             pacing.pause(UPGRADE_PAUSE_NANOS);
             response = request.get();

@@ -6,6 +6,7 @@ import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
@@ -42,6 +43,8 @@ public record StoredSettings(ClusterClient client, Structure structure) {
         RetryDeadline deadline = client.begin("changing the settings of '" + found.name() + "'");
         try {
             NodeAnswer answer = (insists ? client.onceUpgraded(deadline, () -> run(stated, deadline)) : run(stated, deadline)).answer();
+            Preconditions.checkArgument(!answer.equals(Request.NOT_CURRENT), "'%s' has other settings, which cannot change until all"
+                    + " members are known to run 0.6.0", found.name());
             Preconditions.checkArgument(!(insists && answer instanceof NodeAnswer.Invalid),
                     "'%s' has other settings, which cannot change while a member is of 0.3.0; upgrade all members first", found.name());
             return answer instanceof NodeAnswer.Invalid ? found : specIn(answer, deadline);

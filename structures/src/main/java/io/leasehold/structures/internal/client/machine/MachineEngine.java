@@ -105,7 +105,8 @@ public final class MachineEngine implements Engine<MachineEngine> {
         String name = wanted.name();
         ResidentCaller node = home(memory) instanceof LeasedMemory leased ? leased.caller() : null;
         if (node == null || !node.hostsMachines()) {
-            throw new Unhosted(name, "is of 0.5.0 or earlier; upgrade it, or use replicas(…) on durable nodes");
+            throw new Unhosted(name, "is of 0.5.0 or earlier; upgrade it to 0.6.0"
+                    + (wanted.spec().isRateLimiter() ? "" : ", or use replicas(…) on durable nodes"));
         }
         Preconditions.checkArgument(memory.rootBytes() == creation.length - 1, "'%s' is a heap of another use", name);
         MachineEngine engine = of(memory, creation[0], wanted, timeout, follows);

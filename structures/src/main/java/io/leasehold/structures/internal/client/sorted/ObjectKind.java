@@ -18,6 +18,7 @@ public record ObjectKind(String name, String typeName) implements MachineKind {
     public static final ObjectKind PRIORITY_QUEUE = new ObjectKind("priority-queue", PriorityQueueType.NAME);
     public static final ObjectKind GRAPH = new ObjectKind("graph", GraphType.NAME);
     public static final ObjectKind TOPIC = new ObjectKind("topic", TopicType.NAME);
+    public static final ObjectKind RATE_LIMITER = new ObjectKind("rate-limiter", Spec.RATE_LIMITER_TYPE.getFirst());
     public static final ObjectKind ARENA = new ObjectKind("replicated-arena", FencedMapType.NAME);
 
     /// Describes one that has `KeyedOperation`s.

@@ -8,6 +8,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.object.Machine;
+import io.leasehold.structures.internal.object.Stamp;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -31,6 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// One node's state of a machine, with the code that works on it. One thread at a time applies and captures, and any may query.
 ///
@@ -62,6 +64,7 @@ public final class Instance<S, O, R> {
     private volatile CompletableFuture<?> lastSnapshot = CompletableFuture.completedFuture(true);
     private volatile Outlook outlook = new Outlook(Long.MAX_VALUE, 0, 0);
     private volatile long progress;
+    private volatile @Nullable Stamp alarm;
     private Machine.Context context;
 
     /// What the machine said after the last entry, for other threads.
@@ -149,6 +152,7 @@ public final class Instance<S, O, R> {
         // An absurd estimate must not overflow the node's sums.
         sizeBytes = Math.clamp(type.sizeBytes(state), 0, 1L << 44);
         progress = type.progress(state);
+        alarm = type.alarm(state);
         outlook = new Outlook(type.dueMicros(state), type.readyMicros(state, false), type.readyMicros(state, true));
     }
 
@@ -160,6 +164,16 @@ public final class Instance<S, O, R> {
     /// See [Machine#progress].
     public long progress() {
         return progress;
+    }
+
+    /// See [Machine#isStamped].
+    boolean isStamped() {
+        return type.isStamped();
+    }
+
+    /// See [Machine#alarm].
+    public @Nullable Stamp alarm() {
+        return alarm;
     }
 
     /// See [Machine#readyMicros].
@@ -219,6 +233,12 @@ public final class Instance<S, O, R> {
         measure();
         return answer instanceof NodeAnswer.Failed failure && type.isQuery(operation) ? new NodeAnswer.Failed(false, failure.detail())
                 : answer;
+    }
+
+    /// As [#runAlone], for time that has passed.
+    void advanceAlone(long timeMicros) {
+        advance(timeMicros, true);
+        measure();
     }
 
     /// As [#runAlone], for settings that have changed.

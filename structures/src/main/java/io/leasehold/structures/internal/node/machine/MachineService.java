@@ -33,6 +33,7 @@ final class MachineService implements Service {
     private final Tickets tickets;
     private final MoveSeal seal;
     private final ParkedQueries queries;
+    private final MachineTimer timer;
     private @Nullable SnapshotPages export;
     /// Whether a client has called that cannot follow a move.
     private boolean hasEarlierUsers;
@@ -44,6 +45,10 @@ final class MachineService implements Service {
         tickets = new Tickets(memory);
         queries = new ParkedQueries(memory, machine);
         seal = new MoveSeal(memory::nanos);
+        timer = new MachineTimer(memory, machine, () -> {
+            publish();
+            queries.noteChange();
+        });
         memory.chores().own(MachineRoot.readyWord(memory.root(), false));
         memory.chores().own(MachineRoot.readyWord(memory.root(), true));
     }
@@ -55,6 +60,7 @@ final class MachineService implements Service {
         byte verb = isEarlier ? WorkFormat.earlierVerbOf(call) : call.get();
         NodeAnswer answer = answer(verb, call, mayWrite);
         queries.noteChange();
+        timer.follow();
         if (isEarlier) {
             byte[] bare = WorkFormat.earlierResultsOf(verb, answer);
             results.room(bare.length).put(bare);
@@ -84,13 +90,21 @@ final class MachineService implements Service {
             case MachineCalls.RUN_AS -> run(call.getLong(), restOf(call), mayWrite);
             case MachineCalls.SETTINGS -> tickets.issue(0, 0, () -> machine.confirm(describe()));
             case MachineCalls.CONFIGURE -> configure(call);
-            case MachineCalls.LOAD -> tickets.issue(0, call.remaining(), () -> machine.load(call.getLong(), restOf(call)));
+            case MachineCalls.LOAD -> tickets.issue(0, call.remaining(), () -> load(call.getLong(), restOf(call)));
             case MachineCalls.PAGE -> page(call.getLong(), call.getLong());
             case MachineCalls.SEAL -> seal(call.getLong(), call.get() != 0);
             case MachineCalls.UNSEAL -> unseal(call.getLong(), call.getLong());
             case MachineCalls.ARRIVE -> machine.arrive(call.getLong(), call.getLong());
             default -> throw new Declined("a machine has no such call");
         };
+    }
+
+    private CompletableFuture<NodeAnswer> load(long offset, byte[] bytes) {
+        CompletableFuture<NodeAnswer> answer = machine.load(offset, bytes);
+        if (bytes.length == 0) {
+            CompletableFuture<?> _ = answer.thenRun(timer::wake);
+        }
+        return answer;
     }
 
     private byte[] describe() {

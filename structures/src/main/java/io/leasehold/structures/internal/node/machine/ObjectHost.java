@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.object.FencedMapType;
 import io.leasehold.structures.internal.object.GraphType;
 import io.leasehold.structures.internal.object.Machine;
 import io.leasehold.structures.internal.object.PriorityQueueType;
+import io.leasehold.structures.internal.object.RateLimiterType;
 import io.leasehold.structures.internal.object.SortedMapType;
 import io.leasehold.structures.internal.object.TopicType;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
@@ -36,7 +37,7 @@ public final class ObjectHost implements AutoCloseable {
     /// The machines that every node has.
     private static final List<ObjectType<?, ?, ?>> LIBRARY =
             List.of(new SortedMapType(), new FencedMapType(), new GraphType(), new PriorityQueueType(), new WorkObjectType(),
-                    new TopicType());
+                    new TopicType(), new RateLimiterType());
 
     private final Map<List<String>, Machine<?, ?, ?>> types = new HashMap<>();
     private final ObjectWorkers workers;
@@ -110,6 +111,12 @@ public final class ObjectHost implements AutoCloseable {
     /// Runs short code of a type, and gives up on it if it stalls.
     public <T> T supervise(Callable<T> code) throws ExecutionException {
         return workers.supervise(code, () -> 0);
+    }
+
+    /// See [Machine#isStamped].
+    public boolean isStamped(Spec spec) {
+        Machine<?, ?, ?> type = types.get(spec.type());
+        return type != null && type.isStamped();
     }
 
     public boolean isOfLibrary(Spec spec) {

@@ -6,6 +6,7 @@ import io.leasehold.lease.internal.ledger.Purpose;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.internal.format.machine.MachineSettings;
+import io.leasehold.structures.internal.object.Stamp;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -39,6 +40,8 @@ final class VolatileMachine {
     private final Charge charge;
     private final Executor background = ObjectWorkers.pool(1);
     private final LongPredicate roomHere = this::hasRoomHere;
+    /// The id of its stamps. A snapshot may come from any other node or run.
+    private final long clock;
     private volatile @Nullable Instance<?, ?, ?> instance;
     /// What calls get while there is no instance.
     private volatile NodeAnswer obstacle = new NodeAnswer.Unsure();
@@ -61,6 +64,7 @@ final class VolatileMachine {
         type = settings.type();
         charge = payer.charge(purpose, name);
         startNanos = memory.nanos();
+        clock = startNanos ^ Long.reverse(memory.root());
         (isBounded ? (Executor) Runnable::run : background).execute(() -> start(settings));
     }
 
@@ -153,9 +157,40 @@ final class VolatileMachine {
             return obstacle;
         }
         noteUse(mayChange);
-        NodeAnswer answer = running.runAlone(operation, mayChange, roomHere, timeMicros());
+        NodeAnswer answer = running.runAlone(running.isStamped() ? stamp().onto(operation) : operation, mayChange, roomHere,
+                timeMicros());
         charge.set(running.sizeBytes());
         return answer;
+    }
+
+    private Stamp stamp() {
+        return new Stamp(clock, timeMicros());
+    }
+
+    /// How long [#passTime] has nothing to do; [Long#MAX_VALUE] for good.
+    long microsUntilDue() {
+        Instance<?, ?, ?> running = instance;
+        if (running == null || !isBounded || isLoading) {
+            return Long.MAX_VALUE;
+        }
+        Stamp alarm = running.alarm();
+        return Math.min(alarm == null ? Long.MAX_VALUE : alarm.microsLeftAt(stamp()),
+                running.dueMicros() == Long.MAX_VALUE ? Long.MAX_VALUE : running.dueMicros() - timeMicros());
+    }
+
+    /// Has a bounded machine do a part of what is due, and returns whether there is one.
+    boolean passTime() {
+        Instance<?, ?, ?> running = instance;
+        if (running == null || !isBounded || isLoading || isClosed) {
+            return false;
+        }
+        if (running.alarm() == null) {
+            running.advanceAlone(timeMicros());
+        } else {
+            NodeAnswer _ = running.runAlone(stamp().tick(), true, _ -> true, timeMicros());
+        }
+        charge.set(running.sizeBytes());
+        return true;
     }
 
     private void noteUse(boolean isChange) {
@@ -275,6 +310,11 @@ final class VolatileMachine {
 
     /// Captures the state between two operations, for `pages` to write.
     void export(SnapshotPages pages) {
+        Instance<?, ?, ?> present = instance;
+        if (present != null && present.alarm() != null) {
+            // The next node cannot tell how much time has passed since the last stamp.
+            boolean _ = passTime();
+        }
         boolean isUnfinished = isLoading;
         (isBounded ? (Executor) Runnable::run : background).execute(() -> {
             Instance<?, ?, ?> running = instance;

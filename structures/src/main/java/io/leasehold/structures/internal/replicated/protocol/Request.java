@@ -20,6 +20,9 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     /// How a leader refuses an operation that a member of 0.3.0 could not apply.
     public static final NodeAnswer NOT_UPGRADED =
             new NodeAnswer.Invalid("a member runs 0.3.0, or has not responded yet; upgrade all members first");
+    /// The same for a member of 0.5.0.
+    public static final NodeAnswer NOT_CURRENT =
+            new NodeAnswer.Invalid("a member runs 0.5.0 or earlier, or has not responded yet; this needs 0.6.0 on all members");
 
     public Request(long cluster, int group, Body body) {
         this(cluster, group, body, Premise.NONE);

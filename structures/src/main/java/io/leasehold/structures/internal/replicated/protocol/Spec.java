@@ -22,6 +22,8 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     /// The [#signature] of the type that nodes keep a sorted map in.
     public static final List<String> SORTED_MAP_TYPE = List.of("leasehold/sorted-map/1", "sorted-operation/1", "sorted-result/1");
     public static final List<String> WORK_QUEUE_TYPE = List.of("leasehold/work-queue/1", "work-operation/1", "work-result/1");
+    /// A rate limiter names the codec of its keys in place of that of its results.
+    public static final List<String> RATE_LIMITER_TYPE = List.of("leasehold/rate-limiter/1", "rate-operation/1", "rate-result/1");
 
     /// A topic names the codec of its messages in place of that of its results.
     public static final List<String> TOPIC_TYPE = List.of("leasehold/topic/1", "topic-operation/1", "topic-result/1");
@@ -89,6 +91,9 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
         if (libraryType().equals(TOPIC_TYPE.getFirst())) {
             return TOPIC_TYPE;
         }
+        if (isRateLimiter()) {
+            return RATE_LIMITER_TYPE;
+        }
         if (isKeyed()) {
             return List.of(codecs.getFirst(), KEYED_OPERATIONS, SORTED_MAP_TYPE.getLast());
         }
@@ -99,6 +104,11 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     /// its jobs' codec, and by its limit of deliveries as a decimal number.
     public boolean isWorkQueue() {
         return kind == Kind.OBJECT && codecs.getFirst().equals(WORK_QUEUE_TYPE.getFirst());
+    }
+
+    /// Its capacity is the permits of its rate, and its visibility the period.
+    public boolean isRateLimiter() {
+        return kind == Kind.OBJECT && codecs.subList(0, 2).equals(RATE_LIMITER_TYPE.subList(0, 2));
     }
 
     /// The name of its type if it is an [object][Kind#OBJECT] of one of the library's own; otherwise empty.
@@ -113,16 +123,17 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     /// Whether it has settings that its group may have changed.
     public boolean isConfigurable() {
-        return kind == Kind.QUEUE || isWorkQueue() || isKeyed();
+        return kind == Kind.QUEUE || isWorkQueue() || isRateLimiter() || isKeyed();
     }
 
     /// The same with other settings. A work queue with the capacity [Long#MAX_VALUE] is unbounded, and a digest is set only once.
     ///
     /// @throws IllegalArgumentException if it has no such setting, or one is out of range
     public Spec with(Operation.Configure change) {
-        Preconditions.checkArgument(isConfigurable() && (change.visibilityMicros() == 0 || visibilityMicros != 0)
+        Preconditions.checkArgument(isConfigurable() && (change.visibilityMicros() == 0 || visibilityMicros != 0 || isRateLimiter())
                 && (change.maxDeliveries() == 0 || (isWorkQueue() && change.maxDeliveries() > 0))
-                && (kind != Kind.QUEUE || change.capacity() <= Integer.MAX_VALUE), "'%s' cannot have these settings", name);
+                && ((kind != Kind.QUEUE && !isRateLimiter()) || change.capacity() <= Integer.MAX_VALUE),
+                "'%s' cannot have these settings", name);
         boolean keepsCapacity = change.capacity() == 0 || change.capacity() == capacity || (isKeyed() && capacity != 0);
         return new Spec(kind, name,
                 change.maxDeliveries() == 0 ? codecs : List.of(codecs.get(0), codecs.get(1), String.valueOf(change.maxDeliveries())),
