@@ -44,6 +44,17 @@ public final class NodeSettings {
         mapsReads = builder.mapsReads;
     }
 
+    private NodeSettings(NodeSettings other, Tls tls) {
+        this.tls = tls;
+        clusterName = other.clusterName;
+        state = other.state;
+        advertised = other.advertised;
+        pools = other.pools;
+        electionTimeout = other.electionTimeout;
+        threads = other.threads;
+        mapsReads = other.mapsReads;
+    }
+
     /// Returns a builder with the defaults.
     public static Builder builder() {
         return new Builder();
@@ -67,6 +78,10 @@ public final class NodeSettings {
     /// See [Builder#threads].
     public int threads() {
         return threads;
+    }
+
+    NodeSettings withTls(Tls secured) {
+        return new NodeSettings(this, secured);
     }
 
     boolean mapsReads() {

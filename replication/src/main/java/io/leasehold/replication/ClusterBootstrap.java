@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Decides which cluster a node belongs to, before it starts any replica.
 final class ClusterBootstrap {
@@ -39,11 +40,15 @@ final class ClusterBootstrap {
     private final ClusterClient client;
     private final List<String> listed;
     private final String address;
+    private final @Nullable SelfAdmission own;
     private String explained = "";
+    private volatile String awaited = "";
     private boolean isAdmitted;
 
     /// @param listed the addresses that the node was started with; empty for a single node
-    ClusterBootstrap(DataDirectory data, ClusterClient client, List<String> listed, String address) {
+    /// @param own `null` if an operator admits the node
+    ClusterBootstrap(DataDirectory data, ClusterClient client, List<String> listed, String address, @Nullable SelfAdmission own) {
+        this.own = own;
         this.data = data;
         this.client = client;
         this.listed = listed;
@@ -144,7 +149,13 @@ final class ClusterBootstrap {
     private void join(int node, long cluster, boolean isOfMost) {
         client.peers().bindTo(cluster);
         try {
-            Optional<Layout.Member> seat = client.onCatalogue(new Operation.Find(""), client.begin("joining")).layout().member(node);
+            Layout found = client.onCatalogue(new Operation.Find(""), client.begin("joining")).layout();
+            Optional<String> wait = own == null ? Optional.empty() : own.step(client, found, listed, node, data.identity().directory());
+            if (wait.isPresent()) {
+                explain("node " + node + " " + wait.get());
+                return;
+            }
+            Optional<Layout.Member> seat = found.member(node);
             if (seat.isEmpty()) {
                 explain("node " + node + " waits to be admitted by `members add " + node + " " + address + "`");
                 return;
@@ -168,6 +179,20 @@ final class ClusterBootstrap {
         String reason = wait.split(":", 2)[0];
         LOG.log(reason.equals(explained) ? Level.DEBUG : Level.INFO, wait);
         explained = reason;
+        awaited = wait;
+    }
+
+    /// What the node has last waited for before it could join, or empty. Any thread may ask.
+    String awaited() {
+        return awaited;
+    }
+
+    /// Why each of the other listed nodes has not responded, if it has not. Any thread may ask.
+    List<String> silences() {
+        return IntStream.range(0, listed.size()).filter(node -> node != data.identity().node()).boxed()
+                .flatMap(node -> client.peers().lastFailure(node).stream()
+                        .map(failure -> "member " + node + " at " + listed.get(node) + " does not respond: " + failure.getMessage()))
+                .toList();
     }
 
     UncheckedIOException refusal(String reason) {

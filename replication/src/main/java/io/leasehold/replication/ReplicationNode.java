@@ -78,7 +78,7 @@ import org.jspecify.annotations.Nullable;
 /// @hidden
 @InternalApi
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
-public final class ReplicationNode implements DurableNode {
+public final class ReplicationNode implements DurableNode.Embedded {
     private static final System.Logger LOG = System.getLogger(ReplicationNode.class.getName());
     /// The longest that closing waits, as for a thread that hangs in a policy.
     private static final int CLOSE_SECONDS_MAX = 60;
@@ -138,6 +138,19 @@ public final class ReplicationNode implements DurableNode {
         @Override
         public DurableNode start(NodeOptions options, NodeSettings settings, Path data, List<String> members) {
             return ReplicationNode.start(options, settings, data, members, InstantSource.system(), new SecureRandom(), null);
+        }
+
+        @Override
+        public Embedded embed(NodeOptions options, NodeSettings settings, Path data, String members, String address, boolean replaces) {
+            MemberList list = MemberList.find(members, address, MemberList.Whereabouts::of);
+            NodeOptions placed = list.place(options, MemberList.Whereabouts::of);
+            ReplicationNode started = open(placed, settings, data, list.addresses(), InstantSource.system(), new SecureRandom(),
+                    new Timeouts(settings.electionTimeout()), new SelfAdmission(replaces));
+            if (!settings.tls().authenticates() && MemberList.Whereabouts.of(placed.device().host()) != MemberList.Whereabouts.LOOPBACK) {
+                LOG.log(Level.WARNING, "the member listens at " + placed.device().host() + " without authentication, so whoever reaches it"
+                        + " may read and change all data");
+            }
+            return started;
         }
 
         @Override
@@ -252,9 +265,10 @@ public final class ReplicationNode implements DurableNode {
         provenance = new Provenance(data);
         relocation = new Relocation(data, provenance, members);
         clocks = new WallClocks(options.node(), wallClock, options.clock());
-        // An embedded node listens where no client of its last run can have found it.
-        boolean isEmbedded = options.device().port() == 0 && options.device().host().equals("127.0.0.1");
-        grace = new RestartGrace(data.identity().hasJoined() && !isEmbedded, timeouts, options.clock(),
+        // No client of the last run can have found such a node, unless a list or another member has led it there.
+        boolean isPrivate = options.device().port() == 0 && options.device().host().equals("127.0.0.1") && members.isEmpty()
+                && !relocation.hasPeers();
+        grace = new RestartGrace(data.identity().hasJoined() && !isPrivate, timeouts, options.clock(),
                 Threads.upkeep("leasehold-witness")::start);
         this.random = random;
         objects = ObjectHost.load(options.clock());
@@ -282,6 +296,12 @@ public final class ReplicationNode implements DurableNode {
     /// @param timeouts those of a test, in place of the ones that follow from `settings`
     static ReplicationNode start(NodeOptions options, NodeSettings settings, Path directory, List<String> members,
             InstantSource wallClock, RandomGenerator random, @Nullable Timeouts timeouts) {
+        return open(options, settings, directory, members, wallClock, random,
+                Objects.requireNonNullElse(timeouts, new Timeouts(settings.electionTimeout())), null);
+    }
+
+    private static ReplicationNode open(NodeOptions options, NodeSettings settings, Path directory, List<String> members,
+            InstantSource wallClock, RandomGenerator random, Timeouts timeouts, @Nullable SelfAdmission own) {
         Preconditions.checkArgument(members.isEmpty() || options.node() < members.size(), "the members %s have no address for node %s",
                 members, options.node());
         Preconditions.checkArgument(!options.unprotected(), "a durable node cannot allow unprotected access, which reaches its replicas");
@@ -295,14 +315,13 @@ public final class ReplicationNode implements DurableNode {
         DataDirectory data = DataDirectory.open(directory, options.node(), random);
         ReplicationNode started;
         try {
-            started = new ReplicationNode(options, settings, data, members, wallClock, random,
-                    Objects.requireNonNullElse(timeouts, new Timeouts(settings.electionTimeout())));
+            started = new ReplicationNode(options, settings, data, members, wallClock, random, timeouts);
         } catch (RuntimeException | Error e) {
             data.close();
             throw e;
         }
         try {
-            started.open(members);
+            started.run(members, own);
             return started;
         } catch (RuntimeException | Error e) {
             started.close();
@@ -311,7 +330,7 @@ public final class ReplicationNode implements DurableNode {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The action cannot fail.
-    private void open(List<String> members) {
+    private void run(List<String> members, @Nullable SelfAdmission selfAdmission) {
         Session applier = sessions.connect(guard.applier());
         NamedMemory _ = sessions.insist(() -> applier.openOrCreate(Request.TARGET, Long.BYTES));
         Pacing pacing = new SystemSources(options.clock(), SystemSources.PACING.random());
@@ -334,7 +353,7 @@ public final class ReplicationNode implements DurableNode {
         revisions = neighbours.revisions();
         ClusterBootstrap admission = new ClusterBootstrap(data, client, members, members.isEmpty()
                 ? new HostPort(node.advertisedAddress().host(), OptionalInt.of(node.advertisedAddress().port())).text()
-                        : members.get(self));
+                        : members.get(self), selfAdmission);
         this.admission = admission;
         Witnesses witnesses = new Witnesses(data, provenance, others,
                 new Witnesses.Member(() -> Optional.ofNullable(groups), number -> addresses(number, members)), timeouts, options.clock());
@@ -522,6 +541,23 @@ public final class ReplicationNode implements DurableNode {
     @Override
     public MemoryNode node() {
         return node;
+    }
+
+    @Override
+    public String address() {
+        return Objects.requireNonNull(admission).address();
+    }
+
+    @Override
+    public List<String> obstacles() {
+        if (stopping.getCount() == 0) {
+            Throwable cause = failure;
+            return List.of("the member has stopped" + (cause == null ? "" : ": " + cause.getMessage()));
+        }
+        ClusterBootstrap joining = Objects.requireNonNull(admission);
+        List<String> own = data.identity().hasJoined() || joining.awaited().isEmpty() ? node.replicaSignals().orElseThrow().obstacles()
+                : List.of(joining.awaited());
+        return own.isEmpty() ? own : Stream.concat(own.stream(), joining.silences().stream()).toList();
     }
 
     @Override

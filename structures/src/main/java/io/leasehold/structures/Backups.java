@@ -86,7 +86,7 @@ public final class Backups {
 
     private static Share<MachineStore> openObject(Opener opener, Spec object, TimeLimit timeout) {
         Description wanted = opener.recognise(object);
-        return opener.open(wanted, HandleSettings.DEFAULT.with(timeout), List.of(), (_, _) -> {
+        return opener.withDefaultReplicas(0).open(wanted, HandleSettings.DEFAULT.with(timeout), List.of(), (_, _) -> {
             throw new IllegalStateException("another client has created '" + object.name() + "' with replicas meanwhile");
         }, new VolatileOpening(opener, wanted, timeout));
     }

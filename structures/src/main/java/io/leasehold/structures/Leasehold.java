@@ -9,6 +9,7 @@ import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rdma.Tls;
@@ -76,6 +77,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class Leasehold implements AutoCloseable {
     private static final long EMBEDDED_BYTES = 256 << 20;
+    private static final int MEMBER_REPLICAS = 3;
 
     final Opener opener;
     final Supplier<Flights> flights = Suppliers.memoize(Flights::new);
@@ -87,8 +89,14 @@ public final class Leasehold implements AutoCloseable {
     private final Set<RemoteArena> arenas = ConcurrentHashMap.newKeySet();
     private final ConcurrentMap<String, RemoteLock> locks = new MapMaker().weakValues().makeMap();
     private final AtomicBoolean isClosed = new AtomicBoolean();
+    private final @Nullable EmbeddedMember member;
 
     Leasehold(Opener opener, Runnable closeRest) {
+        this(opener, closeRest, null);
+    }
+
+    private Leasehold(Opener opener, Runnable closeRest, @Nullable EmbeddedMember member) {
+        this.member = member;
         this.opener = opener;
         this.closeRest = closeRest;
     }
@@ -269,6 +277,11 @@ public final class Leasehold implements AutoCloseable {
         return new Members(session(), opener.pacing());
     }
 
+    /// The member that the client runs, if it was built with [Builder#member].
+    public Optional<EmbeddedMember> member() {
+        return Optional.ofNullable(member);
+    }
+
     /// Destroys the [ReplicatedMemory] `name`.
     ///
     /// @throws NoSuchNameException if there is none
@@ -439,7 +452,7 @@ public final class Leasehold implements AutoCloseable {
         };
     }
 
-    /// Says where and how a client connects. The last of [#nodes], [#cluster] and [#embedded] counts. Not thread-safe.
+    /// Says where and how a client connects. The last of [#nodes], [#cluster], [#embedded] and [#member] counts. Not thread-safe.
     public static final class Builder {
         private @Nullable Function<Builder, Leasehold> target;
         private SessionOptions options = SessionOptions.defaults();
@@ -448,6 +461,11 @@ public final class Leasehold implements AutoCloseable {
         private @Nullable ConnectionListener listener;
         private boolean isLazy;
         private int holdTermMillis = LockRequest.TERM_MILLIS;
+        private @Nullable Integer defaultReplicas;
+        private String memberAddress = "";
+        private NodeOptions memberOptions = NodeOptions.ofMemory(EMBEDDED_BYTES);
+        private NodeSettings memberSettings = NodeSettings.DEFAULTS;
+        private boolean replacesLostMember;
 
         private Builder() {
         }
@@ -500,7 +518,73 @@ public final class Leasehold implements AutoCloseable {
             return this;
         }
 
+        /// Makes this process a member of the durable cluster of a list such as `app1:7471,app2:7471,app3:7471`, until the client is
+        /// closed. All instances state the same list in the same order, and each has a lasting directory of its own. New structures have
+        /// [three replicas][#defaultReplicas]. It needs `leasehold-replication` on the class path.
+        ///
+        /// [#connect] waits up to [SessionOptions#connectTimeout()] for the member to be [ready][EmbeddedMember#whenReady], and then
+        /// returns even without other members. It throws [IllegalArgumentException] if it cannot tell which entry is this instance's,
+        /// [java.io.UncheckedIOException] if the directory is in use or the cluster refuses it, and `RdmaException` if the port is in use.
+        ///
+        /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
+        public Builder member(String members, Path data) {
+            Objects.requireNonNull(data, "data");
+            Cluster _ = Cluster.parse(members);
+            target = builder -> builder.startMember(members, data);
+            return this;
+        }
+
+        /// Says which entry in the list of [#member] is this instance. By default it is the only one that is an address of this host.
+        public Builder memberAddress(String address) {
+            memberAddress = address.strip();
+            return this;
+        }
+
+        /// Sets up the node of [#member], which has 256 MiB by default. The list gives it its number. It listens at its entry there, unless
+        /// the device of `nodeOptions` has a port. It has the client's [#tls], unless `settings` have their own.
+        public Builder memberNode(NodeOptions nodeOptions, NodeSettings settings) {
+            memberOptions = Objects.requireNonNull(nodeOptions, "nodeOptions");
+            memberSettings = Objects.requireNonNull(settings, "settings");
+            return this;
+        }
+
+        /// Lets a [#member] with an empty directory take the place of one whose directory is lost, and copy its replicas from the others.
+        /// Replace one member at a time, since data is lost with most of its replicas.
+        public Builder replaceLostMember() {
+            replacesLostMember = true;
+            return this;
+        }
+
+        /// Gives `count` replicas to each new structure whose builder states none. That leaves out caches, arenas, and what is opened with
+        /// `recreateIfLost`, `unpartitioned` or `unreplicated`. A structure that exists stays as it is. The default is 0, but for a
+        /// [#member] it is 3, or the length of a shorter list.
+        ///
+        /// @throws IllegalArgumentException if it is negative
+        public Builder defaultReplicas(int count) {
+            Preconditions.checkArgument(count >= 0, "defaultReplicas %s is negative", count);
+            defaultReplicas = count;
+            return this;
+        }
+
+        private Leasehold startMember(String members, Path data) {
+            Cluster cluster = Cluster.parse(members, options);
+            int size = cluster.members().size();
+            int replicas = Objects.requireNonNullElse(defaultReplicas, Math.min(MEMBER_REPLICAS, size));
+            Preconditions.checkArgument(replicas <= size, "%s replicas need as many members, and the list has %s", replicas, size);
+            Preconditions.checkArgument(token == null || tls.isEnabled() || memberSettings.tls().isEnabled(),
+                    "a token travels only with TLS, for which an embedded member needs a certificate");
+            DurableNode.Embedded durable =
+                    DurableNode.embed(memberOptions, memberSettings, tls, data, members, memberAddress, replacesLostMember);
+            EmbeddedMember member = EmbeddedMember.watching(durable, SystemSources.PACING);
+            return start((chosen, secured) -> Session.connectAhead(cluster, chosen, secured), cluster, durable::close, member, replicas);
+        }
+
         private Leasehold start(BiFunction<SessionOptions, Tls, Session> connect, @Nullable Cluster cluster, Runnable closeNode) {
+            return start(connect, cluster, closeNode, null, Objects.requireNonNullElse(defaultReplicas, 0));
+        }
+
+        private Leasehold start(BiFunction<SessionOptions, Tls, Session> connect, @Nullable Cluster cluster, Runnable closeNode,
+                @Nullable EmbeddedMember member, int replicas) {
             try {
                 SessionOptions chosen = options;
                 Tls secured = token == null ? tls : tls.withToken(token);
@@ -508,12 +592,16 @@ public final class Leasehold implements AutoCloseable {
                         SystemSources.PACING);
                 Connection connection = new Connection(() -> connect.apply(chosen, secured), retry, cluster, listener);
                 if (!isLazy) {
+                    if (member != null) {
+                        member.awaitStart(chosen.connectTimeout());
+                    }
                     Session _ = connection.get();
                 }
-                return new Leasehold(openerOf(connection).withHoldTerm(holdTermMillis).joiningCluster(), () -> {
-                    connection.close();
-                    closeNode.run();
-                });
+                return new Leasehold(openerOf(connection).withHoldTerm(holdTermMillis).withDefaultReplicas(replicas).joiningCluster(),
+                        () -> {
+                            connection.close();
+                            closeNode.run();
+                        }, member);
             } catch (RuntimeException e) {
                 closeNode.run();
                 throw e;
@@ -575,7 +663,7 @@ public final class Leasehold implements AutoCloseable {
         /// @throws IllegalStateException if the builder was not told where to connect
         public Leasehold connect() {
             if (target == null) {
-                throw new IllegalStateException("say where to connect, by nodes(…), cluster(…) or embedded(…)");
+                throw new IllegalStateException("say where to connect, by nodes(…), cluster(…), member(…) or embedded(…)");
             }
             return target.apply(this);
         }

@@ -52,6 +52,7 @@ public final class ObjectBuilder<H> {
     /// name is that of a replicated one, `open` still opens that.
     public ObjectBuilder<H> unreplicated() {
         isUnreplicated = true;
+        opener = opener.withDefaultReplicas(0);
         return this;
     }
 
@@ -78,8 +79,8 @@ public final class ObjectBuilder<H> {
         return this;
     }
 
-    /// Opens it, and creates it if there is none. Durable nodes create it only after [#replicas], [#replicasOn] or [#unreplicated]. The
-    /// client closes the handle unless the caller does so first.
+    /// Opens it, and creates it if there is none. Durable nodes create it only after [#replicas], [#replicasOn] or [#unreplicated], or
+    /// for a client with [Leasehold.Builder#defaultReplicas]. The client closes the handle unless the caller does so first.
     ///
     /// @throws NoSuchNameException if there is none, and none is to be created
     /// @throws IllegalArgumentException if it exists with another type, codec or number of replicas; or if it is new, and there are too few

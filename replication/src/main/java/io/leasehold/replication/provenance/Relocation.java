@@ -108,6 +108,11 @@ public final class Relocation {
         return fork != 0 ? fork : data.identity().cluster();
     }
 
+    /// Whether the directory's cluster has other members.
+    public boolean hasPeers() {
+        return hasPeers;
+    }
+
     public boolean hasMoved() {
         return hasMoved;
     }

@@ -37,8 +37,10 @@ import org.jspecify.annotations.Nullable;
 /// @param creates whether opening a name that is free makes the structure
 /// @param referrer the opener that has found a name among those of this one's node, and decides anew when the structure is gone
 /// @param holdTermMillis the term that the client asks for its locks
+/// @param defaultReplicas those of a new structure whose builder states none
 public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types, Share.Table shares,
-        Acquaintance acquaintance, boolean joinsCluster, boolean creates, @Nullable Opener referrer, int holdTermMillis) {
+        Acquaintance acquaintance, boolean joinsCluster, boolean creates, @Nullable Opener referrer, int holdTermMillis,
+        int defaultReplicas) {
     /// How a kind opens a structure that has no replicas.
     public interface Unreplicated<S extends Share.Store> {
         Share<S> open(Heaps heaps, Description wanted, HandleSettings settings, List<?> options);
@@ -52,20 +54,24 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     public Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<StructureType>> types) {
         this(connection, pacing, types, new Share.Table(new RecentHeaps()), new Acquaintance(connection, pacing), false, true, null,
-                LockRequest.TERM_MILLIS);
+                LockRequest.TERM_MILLIS, 0);
     }
 
     public Opener withHoldTerm(int millis) {
-        return new Opener(connection, pacing, types, shares, acquaintance, joinsCluster, creates, referrer, millis);
+        return new Opener(connection, pacing, types, shares, acquaintance, joinsCluster, creates, referrer, millis, defaultReplicas);
+    }
+
+    public Opener withDefaultReplicas(int count) {
+        return new Opener(connection, pacing, types, shares, acquaintance, joinsCluster, creates, referrer, holdTermMillis, count);
     }
 
     public Opener joiningCluster() {
-        return new Opener(connection, pacing, types, shares, acquaintance, true, creates, null, holdTermMillis);
+        return new Opener(connection, pacing, types, shares, acquaintance, true, creates, null, holdTermMillis, defaultReplicas);
     }
 
     public Opener existingOnly() {
         return new Opener(connection, pacing, types, new Share.Table(shares.recent()), acquaintance, joinsCluster, false, null,
-                holdTermMillis);
+                holdTermMillis, 0);
     }
 
     boolean mayJoin() {
@@ -83,7 +89,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
             return Optional.empty();
         }
         Session all = session().cluster();
-        return Optional.of(new Opener(() -> all, pacing, types, shares, acquaintance, false, creates, null, holdTermMillis));
+        return Optional.of(new Opener(() -> all, pacing, types, shares, acquaintance, false, creates, null, holdTermMillis, 0));
     }
 
     /// The way to an unreplicated name, which is either the cluster's or one node's.
@@ -98,7 +104,7 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
 
     /// The way to a node's own names.
     Opener referTo(Session node) {
-        return new Opener(() -> node, pacing, types, shares, acquaintance, false, creates, this, holdTermMillis);
+        return new Opener(() -> node, pacing, types, shares, acquaintance, false, creates, this, holdTermMillis, 0);
     }
 
     /// The failure of a client that cannot go on without a silent node, since that may have `what` outside its cluster.
@@ -168,6 +174,13 @@ public record Opener(Supplier<Session> connection, Pacing pacing, Supplier<List<
         Preconditions.checkArgument(replicas == 0 || session().isDurable(), "'%s' needs %s durable nodes, and the client's node is not"
                 + " durable; start it with --data, or embed one by Leasehold.embedded(Path)", name, replicas);
         Replication catalogue = replication(settings.timeout()).orElse(null);
+        if (defaultReplicas > 0 && replicas == 0 && !settings.recreates() && settings.partitions() != HandleSettings.UNPARTITIONED
+                && wanted.type().replicatedAs().isPresent()) {
+            Preconditions.checkArgument(catalogue != null, "'%s' would have %s replicas by default, and the client's node is not durable",
+                    name, defaultReplicas);
+            catalogue.createIfFree(wanted, settings.withReplicas(defaultReplicas));
+            return withDefaultReplicas(0).open(wanted, settings, options, replicated, plain);
+        }
         ListedName listed = catalogue == null ? null : new ListedName(
                 () -> settings.recreates() || !creates ? catalogue.find(name, settings) : catalogue.open(wanted, settings));
         Heaps home = listed == null || plain == null || replicas > 0 || acquaintance.lastSeen(name).isPresent() ? null

@@ -155,6 +155,21 @@ public final class Replication {
                 .or(() -> createAtLeader(spec, settings, deadline)).or(() -> createInSteps(spec, settings, deadline));
     }
 
+    /// Creates the structure unless the name stands for one, with any number of replicas or none.
+    void createIfFree(Description wanted, HandleSettings settings) {
+        Spec spec = wanted.spec();
+        if (find(spec.name(), settings).isPresent()) {
+            return;
+        }
+        try {
+            Optional<Structure> _ = open(wanted, settings);
+        } catch (IllegalArgumentException e) {
+            if (spec.rivals().stream().noneMatch(this::hasVolatile)) {
+                throw e;
+            }
+        }
+    }
+
     /// Is empty if it has had no effect.
     private Optional<Structure> createAtLeader(Spec spec, HandleSettings settings, RetryDeadline deadline) {
         ClusterClient asker = inTouch().orElse(null);
@@ -248,16 +263,24 @@ public final class Replication {
                 ObjectType.class.getName());
     }
 
-    /// A replicated structure would hide an unreplicated one from all later clients. One on a node that is down cannot be found.
+    /// A replicated structure would hide an unreplicated one from all later clients.
     private void requireNoVolatile(AccessPolicy.Target rival) {
+        Preconditions.checkArgument(!hasVolatile(rival), "'%s' exists without replicas; destroy it first, or choose another name",
+                rival.name());
+    }
+
+    /// One on a node that is down cannot be found.
+    private boolean hasVolatile(AccessPolicy.Target rival) {
         for (Session names : new LinkedHashSet<>(List.of(session, session.cluster()))) {
             try {
-                Preconditions.checkArgument(!Opener.has(names.successor(Duration.ZERO), rival.kind(), rival.name()),
-                        "'%s' exists without replicas; destroy it first, or choose another name", rival.name());
+                if (Opener.has(names.successor(Duration.ZERO), rival.kind(), rival.name())) {
+                    return true;
+                }
             } catch (LeaseException _) {
                 // A replicated structure needs only a majority.
             }
         }
+        return false;
     }
 
     /// Returns false if there is no such structure.

@@ -1,0 +1,101 @@
+package io.leasehold.replication;
+
+import static io.leasehold.rig.TestCluster.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Splitter;
+import io.leasehold.lease.NodeOptions;
+import io.leasehold.lease.NodeSettings;
+import io.leasehold.rig.Child;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteAtomicLong;
+import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Ports;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Each instance of an application is a JVM with an embedded member.
+@Timeout(180)
+@Tag("system")
+final class EmbeddedInstancesTest {
+    private final List<String> addresses = Stream.generate(() -> "127.0.0.1:" + Ports.unused()).limit(3).toList();
+    private final List<Child> started = new ArrayList<>();
+
+    @TempDir
+    Path root;
+
+    /// Responds to each line.
+    static final class Instance {
+        public static void main(String[] arguments) {
+            try (Leasehold client = Leasehold.builder().member(arguments[0], Path.of(arguments[2])).memberAddress(arguments[1])
+                    .memberNode(NodeOptions.ofMemory(64 << 20), NodeSettings.DEFAULTS).connect()) {
+                client.member().orElseThrow().whenReady().join();
+                RemoteAtomicLong counter = client.counter("counter").timeout(LONG).open();
+                for (String line = IO.readln(); line != null; line = IO.readln()) {
+                    IO.println(switch (line) {
+                        case "count" -> counter.incrementAndGet();
+                        case "leading member" -> leaderOfCatalogue(client);
+                        default -> throw new IllegalArgumentException(line);
+                    });
+                }
+            } catch (IllegalStateException e) {
+                IO.println(e.getMessage());
+            }
+        }
+
+        private static int leaderOfCatalogue(Leasehold client) {
+            return client.members().list().stream().flatMap(member -> member.replicas().stream()).filter(replica -> replica.group() == 0)
+                    .mapToInt(replica -> replica.leader()).max().orElseThrow();
+        }
+    }
+
+    @AfterEach
+    void killAll() {
+        started.forEach(Child::close);
+    }
+
+    private Child start(int number, String classPath) throws IOException {
+        started.add(new Child(Child.small(Jvm.of(Instance.class)).classPath(classPath)
+                .arguments(List.of(String.join(",", addresses), addresses.get(number), root.resolve("data" + number))).builder()));
+        return started.getLast();
+    }
+
+    private List<Child> startThree() throws IOException {
+        return List.of(start(0, Jvm.CLASS_PATH), start(1, Jvm.CLASS_PATH), start(2, Jvm.CLASS_PATH));
+    }
+
+    @Test
+    void theOthersGoOnWhenTheLeaderIsKilled_andItReturns() throws IOException {
+        List<Child> all = startThree();
+        assertThat(all).map(instance -> instance.ask("count")).containsExactly("1", "2", "3");
+        int leader = Integer.parseInt(all.getFirst().ask("leading member"));
+
+        all.get(leader).kill();
+
+        assertThat(all.get((leader + 1) % 3).ask("count")).isEqualTo("4");
+        Child returned = start(leader, Jvm.CLASS_PATH);
+        assertThat(returned.ask("count")).isEqualTo("5");
+        all.get((leader + 1) % 3).dismiss();
+        assertThat(all.get((leader + 1) % 3).process().exitValue()).isZero();
+        assertThat(returned.ask("count")).isEqualTo("6");
+    }
+
+    @Test
+    void anInstanceWithoutTheModuleNamesIt() throws IOException {
+        String without = Splitter.on(File.pathSeparator).splitToStream(Jvm.CLASS_PATH)
+                .filter(entry -> !entry.matches(".*replication.target.(classes|leasehold-replication.*)"))
+                .collect(Collectors.joining(File.pathSeparator));
+
+        assertThat(start(0, without).readLine()).contains("needs io.leasehold:leasehold-replication on the class path");
+    }
+}
