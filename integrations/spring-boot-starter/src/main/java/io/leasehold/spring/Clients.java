@@ -1,7 +1,9 @@
 package io.leasehold.spring;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.rdma.Tls;
 import io.leasehold.structures.Leasehold;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
@@ -15,6 +17,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 
@@ -23,11 +26,17 @@ final class Clients {
     private Clients() {
     }
 
-    /// Returns at once, so that an application starts while its nodes are down.
-    static Leasehold of(LeaseholdProperties properties, Supplier<SslBundles> bundles) {
+    /// An application starts while its nodes are down.
+    static Leasehold of(LeaseholdProperties properties, MemberSettings member, Binder binder, Supplier<SslBundles> bundles) {
         if (properties.embedded()) {
             return Leasehold.embedded();
         }
+        Optional<Path> directory = stated(member.directory()).map(Path::of);
+        if (directory.isPresent()) {
+            return MemberClients.of(properties, member, directory.get(), binder);
+        }
+        Preconditions.checkState(stated(member.address()).isEmpty() && stated(member.listen()).isEmpty() && member.replicas() == null,
+                "an embedded member needs leasehold.member.directory");
         if (properties.nodes().isEmpty()) {
             throw new IllegalStateException("No Leasehold node is named. Set leasehold.nodes to HOST:PORT, or leasehold.embedded to true"
                     + " for a node within the application.");
@@ -40,7 +49,7 @@ final class Clients {
         return client.connect();
     }
 
-    private static Optional<String> stated(@Nullable String text) {
+    static Optional<String> stated(@Nullable String text) {
         return Optional.ofNullable(text).map(String::strip).filter(value -> !value.isEmpty());
     }
 

@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.leasehold.integration.internal.CacheKeys;
 import io.leasehold.integration.internal.FailSafeCaches;
 import io.leasehold.integration.internal.ObjectValues;
+import io.leasehold.lease.NodeMetrics;
 import io.leasehold.structures.Leasehold;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.security.SecureRandom;
@@ -36,7 +37,9 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.core.serializer.support.SerializationDelegate;
+import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.util.ClassUtils;
 
 /// Provides a [Leasehold] client, and on it what the application's other dependencies call for. See `docs/guide/SPRING.md`.
@@ -44,7 +47,8 @@ import org.springframework.util.ClassUtils;
     "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration", SessionsConfiguration.OF_BOOT_3, SessionsConfiguration.OF_BOOT_4,
     "org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration"})
 @Import(SessionsConfiguration.class)
-@EnableConfigurationProperties({LeaseholdProperties.class, CacheSettings.class, SessionSettings.class})
+@EnableConfigurationProperties({LeaseholdProperties.class, CacheSettings.class, SessionSettings.class, MemberSettings.class,
+    LockSettings.class})
 public final class LeaseholdAutoConfiguration {
     private static final String TRANSACTIONS = "org.springframework.transaction.TransactionManager";
 
@@ -53,8 +57,9 @@ public final class LeaseholdAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    Leasehold leasehold(LeaseholdProperties properties, ObjectProvider<SslBundles> bundles) {
-        return Clients.of(properties, bundles::getObject);
+    Leasehold leasehold(LeaseholdProperties properties, MemberSettings member, Environment environment,
+            ObjectProvider<SslBundles> bundles) {
+        return Clients.of(properties, member, Binder.get(environment), bundles::getObject);
     }
 
     @Bean
@@ -138,8 +143,22 @@ public final class LeaseholdAutoConfiguration {
     static final class MetersConfiguration {
         /// Spring Boot's own registrar would miss the caches that are made on demand.
         @Bean
-        MeterBinder leaseholdCacheMeters(ObjectProvider<SpringCaches> managers) {
-            return registry -> managers.ifAvailable(caches -> caches.watch(cache -> new CacheMeters(cache).bindTo(registry)));
+        MeterBinder leaseholdCacheMeters(ObjectProvider<SpringCaches> managers, ObjectProvider<Leasehold> clients) {
+            return registry -> {
+                managers.ifAvailable(caches -> caches.watch(cache -> new CacheMeters(cache).bindTo(registry)));
+                clients.ifUnique(client -> client.member().ifPresent(member -> new NodeMetrics(member.node()).bindTo(registry)));
+            };
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockRegistry.class)
+    @ConditionalOnBooleanProperty(name = "leasehold.locks.enabled", matchIfMissing = true)
+    static final class LocksConfiguration {
+        @Bean
+        @ConditionalOnMissingBean(LockRegistry.class)
+        RegisteredLocks leaseholdLockRegistry(Leasehold client, LockSettings settings) {
+            return new RegisteredLocks(client, settings.prefix());
         }
     }
 

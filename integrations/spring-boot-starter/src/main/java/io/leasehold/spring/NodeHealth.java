@@ -4,6 +4,7 @@ import io.leasehold.integration.internal.FailSafeCache;
 import io.leasehold.integration.internal.FailSafeCaches;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.structures.CacheStats;
+import io.leasehold.structures.EmbeddedMember;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteCache;
 import io.leasehold.structures.StructureInfo;
@@ -50,7 +51,7 @@ final class NodeHealth {
         }
     }
 
-    /// Maps the nodes, or each unavailable cache, to a description of the failure. The map is empty if all is well.
+    /// Maps the nodes, an embedded member, or each unavailable cache, to a description of the failure. The map is empty if all is well.
     Map<String, String> troubles() {
         Map<String, String> troubles = new TreeMap<>();
         try {
@@ -69,6 +70,8 @@ final class NodeHealth {
             }
             cache.trouble().ifPresent(trouble -> troubles.put("cache " + cache.name, trouble));
         }
+        client.member().map(EmbeddedMember::obstacles).filter(obstacles -> !obstacles.isEmpty())
+                .ifPresent(obstacles -> troubles.put("member", String.join("; ", obstacles)));
         return troubles;
     }
 }

@@ -90,7 +90,7 @@ final class SessionEvents implements AutoCloseable {
 
     SessionEvents(Leasehold client, SessionSettings settings, Supplier<RemoteHashMap<String, Stored>> sessions,
             SharedSessions.Parts parts) {
-        builder = settings.configure(client.map(settings.name() + "/events", Codec.UTF_8, Codec.ofRecord(Notice.class))).events();
+        builder = settings.configure(client, client.map(settings.name() + "/events", Codec.UTF_8, Codec.ofRecord(Notice.class))).events();
         timeout = settings.timeout();
         writes = new NoticeWrites(timeout.dividedBy(PATIENCE_DIVISOR));
         this.sessions = sessions;

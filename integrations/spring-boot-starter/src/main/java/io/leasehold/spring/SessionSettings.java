@@ -1,5 +1,6 @@
 package io.leasehold.spring;
 
+import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.MapBuilder;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -11,14 +12,18 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param enabled Whether Leasehold keeps the sessions of an application with Spring Session.
  * @param name Name of the map with the sessions. Two others have /principals and /events appended.
- * @param replicas Copies on the members of a durable cluster. With 0 a restart of the node ends all sessions.
+ * @param replicas Copies on the members of a durable cluster. With 0, the default unless the application embeds a member, a
+ *        restart of the node ends all sessions.
  * @param timeout How long an operation may take, including a change of the leader.
  * @param events Whether to publish the beginning and the end of each session. By default it does so if any application has a listener.
  */
 @ConfigurationProperties(value = "leasehold.session", ignoreUnknownFields = false)
-record SessionSettings(@DefaultValue("true") boolean enabled, @DefaultValue("sessions") String name, @DefaultValue("0") int replicas,
+record SessionSettings(@DefaultValue("true") boolean enabled, @DefaultValue("sessions") String name, @Nullable Integer replicas,
         @DefaultValue("10s") Duration timeout, @Nullable Boolean events) {
-    <V> MapBuilder<String, V> configure(MapBuilder<String, V> map) {
-        return (replicas == 0 ? map.recreateIfLost() : map.replicas(replicas)).timeout(timeout);
+    <V> MapBuilder<String, V> configure(Leasehold client, MapBuilder<String, V> map) {
+        if (replicas == null && client.member().isPresent()) {
+            return map.timeout(timeout);
+        }
+        return (replicas == null || replicas == 0 ? map.recreateIfLost() : map.replicas(replicas)).timeout(timeout);
     }
 }

@@ -58,9 +58,9 @@ final class SharedSessions implements FindByIndexNameSessionRepository<SharedSes
     /// Opens its maps when it first needs them.
     SharedSessions(Leasehold client, SessionSettings settings, Parts parts) {
         this.parts = parts;
-        sessions = opening(settings.configure(client.map(settings.name(), Codec.UTF_8, Codec.ofRecord(Stored.class))));
-        index = new PrincipalIndex(
-                opening(settings.configure(client.map(settings.name() + "/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)))),
+        sessions = opening(settings.configure(client, client.map(settings.name(), Codec.UTF_8, Codec.ofRecord(Stored.class))));
+        index = new PrincipalIndex(opening(settings.configure(client,
+                client.map(settings.name() + "/principals", Codec.UTF_8, Codec.mapOf(Codec.UTF_8, Codec.LONG)))),
                 ids -> Maps.transformValues(sessions.get().getAll(ids), Stored::principal));
         events = new SessionEvents(client, settings, sessions, parts);
         renewals = new SessionRenewals(this::renew, parts.warnings);

@@ -314,7 +314,8 @@ class StarterTest {
     @Test
     void editorsLearnEachProperty() throws IOException {
         assertThat(Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json")))
-                .contains("leasehold.cache.defaults.expire-after-write", "leasehold.session.replicas", "Addresses of the nodes");
+                .contains("leasehold.cache.defaults.expire-after-write", "leasehold.session.replicas", "Addresses of the nodes",
+                        "leasehold.member.replace-lost", "leasehold.locks.prefix");
     }
 
     @Test
