@@ -119,6 +119,10 @@ final class Client {
         return found.type().equals("work-queue");
     }
 
+    static boolean isTopic(StructureInfo found) {
+        return found.type().equals("topic");
+    }
+
     /// A cache counts as a map, and a work queue as a queue.
     static StructureInfo requireKind(StructureInfo found, StructureInfo.Kind... kinds) {
         StructureInfo.Kind kind = isCache(found) ? StructureInfo.Kind.MAP : isWorkQueue(found) ? StructureInfo.Kind.QUEUE : found.kind();

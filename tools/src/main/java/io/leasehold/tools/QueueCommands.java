@@ -3,6 +3,7 @@ package io.leasehold.tools;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.QueueBuilder;
 import io.leasehold.structures.RemoteQueue;
+import io.leasehold.structures.RemoteTopic;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.StructureInfo.Kind;
 import java.io.IOException;
@@ -30,7 +31,7 @@ final class QueueCommands {
     }
 
     @Command(name = "push", mixinStandardHelpOptions = true,
-            description = "Appends an element to a queue, or adds a job to a work queue. It creates a queue if there is neither.")
+            description = "Appends an element to a queue, adds a job to a work queue, or publishes to a topic. A new name gets a queue.")
     static int push(@Mixin Client io, @Parameters(paramLabel = "QUEUE", description = QUEUE) String name,
             @Parameters(paramLabel = "VALUE", arity = "0..1", description = EntryCommands.KEY) @Nullable String value,
             @Mixin ValueInput input,
@@ -43,13 +44,21 @@ final class QueueCommands {
             throws IOException, InterruptedException {
         return io.run(client -> {
             Optional<StructureInfo> found = client.describe(Client.checkName(name));
-            Notation elements = found.map(QueueCommands::elementsOf).orElseGet(() -> input.notationOfNew(codec));
+            Notation elements = found.map(info -> Client.isTopic(info) ? new Notation(info.codecs().getLast()) : elementsOf(info))
+                    .orElseGet(() -> input.notationOfNew(codec));
             byte[] element = input.read(io, elements, value);
             if (found.filter(Client::isWorkQueue).isPresent()) {
                 Preconditions.checkArgument(wait.isZero(), "--wait is not for a work queue, which refuses a job at once when it is full");
                 return Jobs.push(io, client.workQueue(name, elements.raw()), element, Objects.requireNonNullElse(delay, Duration.ZERO));
             }
             Preconditions.checkArgument(delay == null, "--delay needs a work queue, and '%s' is none", name);
+            if (found.filter(Client::isTopic).isPresent()) {
+                Preconditions.checkArgument(wait.isZero(), "--wait is not for a topic, which waits for no subscriber");
+                try (RemoteTopic<byte[]> topic = client.topic(name, elements.raw()).mustExist().open()) {
+                    io.printAfterChange(Map.of("position", topic.publish(element)), 1);
+                    return ExitStatus.OK;
+                }
+            }
             QueueBuilder<byte[]> builder = client.queue(name, elements.raw());
             try (RemoteQueue<byte[]> queue = (replicas == 0 ? builder : builder.replicas(replicas)).open()) {
                 boolean isStored = wait.isZero() ? queue.offer(element) : queue.offer(element, wait.toMillis(), TimeUnit.MILLISECONDS);

@@ -69,6 +69,30 @@ final class CommandsTest {
     }
 
     @Test
+    void aTopicIsPublishedToWatchedDumpedAndDestroyed(@TempDir Path directory) {
+        var topic = client.topic("news", Codec.UTF_8).history(2).open();
+        CompletableFuture<String> watched =
+                CompletableFuture.supplyAsync(() -> shell.ok("watch", "--limit", 1, "news"), Thread.ofPlatform()::start);
+        Await.until(Duration.ofMinutes(1), "the command has printed a message", () -> topic.publish("early") > 0 && watched.isDone());
+        assertThat(watched.join()).isEqualTo("published\tearly");
+        long before = topic.publish("first");
+        assertThat(shell.ok("push", "news", "second")).isEqualTo(String.valueOf(topic.lastPosition()));
+        assertThat(shell.ok("ls")).containsPattern("news +topic");
+        assertThat(shell.ok("info", "news").lines()).contains("size: 2");
+        Path dump = directory.resolve("news.dump");
+        shell.ok("dump", dump);
+        shell.ok("destroy", "news");
+        shell.ok("restore", dump);
+
+        var restored = client.topic("news", Codec.UTF_8).mustExist().open();
+        restored.publish("third");
+        StringBuffer heard = new StringBuffer();
+        restored.subscribeAfter(before, (text, _) -> heard.append(text), () -> heard.append("gap")).catchUp();
+        assertThat(heard).hasToString("secondthird");
+        assertThat(restored.size()).isEqualTo(2);
+    }
+
+    @Test
     void aQueueKeepsItsOrderAndItsBound() {
         client.queue("q", Codec.LONG).options(QueueOptions.bounded(2)).open().add(1L);
         shell.ok("push", "q", -2);

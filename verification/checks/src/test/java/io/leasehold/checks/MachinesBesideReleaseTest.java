@@ -43,6 +43,18 @@ final class MachinesBesideReleaseTest {
     }
 
     @Test
+    void anEarlierNodeRefusesATopic_andNamesTheRelease(@TempDir Path root) {
+        try (TestCluster nodes = TestCluster.durable(root, 1).inProcesses()) {
+            nodes.node(0).release(Version.V0_5_0.classPath());
+            Leasehold client = nodes.startAll().connect();
+            assertThatIllegalArgumentException().isThrownBy(client.topic("news", Codec.INT)::open).withMessageContaining("0.6.0");
+            assertThatIllegalArgumentException().isThrownBy(client.topic("news", Codec.INT).replicas(1)::open)
+                    .withMessageContaining("0.6.0");
+            assertThat(client.list()).isEmpty();
+        }
+    }
+
+    @Test
     void earlierCommandsListOneAsOther_andDumpTheRest(@TempDir Path directory) throws IOException, InterruptedException {
         try (TestCluster nodes = Version.start(List.of(Version.CURRENT));
                 Leasehold client = Leasehold.connect(nodes.addresses().getFirst().toString())) {

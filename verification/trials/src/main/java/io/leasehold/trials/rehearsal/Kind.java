@@ -4,7 +4,8 @@ import com.google.common.base.Ascii;
 
 /// The kinds of structure that a seed draws from.
 enum Kind {
-    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, RATE_LIMITER, ARENA, SORTED_MAP, PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA;
+    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, RATE_LIMITER, ARENA, TOPIC,
+    SORTED_MAP, PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA;
 
     boolean needsReplicas() {
         return compareTo(SORTED_MAP) >= 0;
@@ -21,6 +22,7 @@ enum Kind {
             case QUEUE -> setting.random().nextInt(5) == 0 ? new RehearsedIdleQueue(setting) : new RehearsedQueue(setting);
             case WORK_QUEUE -> new RehearsedWorkQueue(setting);
             case COUNTER -> new RehearsedHistory(setting, setting.random().nextInt(3) == 0 ? HistoryShape.MERGES : HistoryShape.COUNTER);
+            case TOPIC -> new RehearsedTopic(setting);
             case RATE_LIMITER -> new RehearsedRate(setting);
             case LOCK -> new RehearsedLock(setting);
             case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new RehearsedCells(setting, this);

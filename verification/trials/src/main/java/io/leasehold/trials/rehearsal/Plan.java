@@ -88,7 +88,8 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         RandomGenerator random = new SplittableRandom(seed);
         Deployment deployment = Deployment.draw(random, release);
         List<Kind> kinds = Stream.concat(Stream.of(Kind.MAP, Kind.MAP, Kind.CACHE, Kind.QUEUE, Kind.WORK_QUEUE), Stream.of(Kind.values()))
-                .filter(kind -> deployment.isDurable || !kind.needsReplicas()).toList();
+                .filter(kind -> deployment.isDurable || !kind.needsReplicas())
+                .filter(kind -> kind != Kind.TOPIC || release.isEmpty()).toList();
         // A few structures are busy enough to race, and many let each action meet most kinds.
         List<Structure> structures = IntStream.range(0, random.nextBoolean() ? random.nextInt(1, 4) : random.nextInt(5, 12))
                 .mapToObj(number -> drawStructure(pick(kinds, random), number, deployment, random)).toList();

@@ -106,7 +106,7 @@ public final class MachineEngine implements Engine<MachineEngine> {
         ResidentCaller node = home(memory) instanceof LeasedMemory leased ? leased.caller() : null;
         if (node == null || !node.hostsMachines()) {
             throw new Unhosted(name, "is of 0.5.0 or earlier; upgrade it to 0.6.0"
-                    + (wanted.spec().isRateLimiter() ? "" : ", or use replicas(…) on durable nodes"));
+                    + (wanted.spec().isRateLimiter() || wanted.spec().isTopic() ? "" : ", or use replicas(…) on durable nodes"));
         }
         Preconditions.checkArgument(memory.rootBytes() == creation.length - 1, "'%s' is a heap of another use", name);
         MachineEngine engine = of(memory, creation[0], wanted, timeout, follows);

@@ -258,6 +258,8 @@ public final class Replication {
                 + " work queues", spec.name(), lacking);
         Preconditions.checkArgument(lacking.isEmpty() || !spec.isRateLimiter(), "'%s' was not created: upgrade the nodes %s to 0.6.0,"
                 + " since they have no rate limiters", spec.name(), lacking);
+        Preconditions.checkArgument(lacking.isEmpty() || spec.libraryType().isEmpty(), "'%s' was not created: upgrade the nodes %s to"
+                + " 0.6.0, since they lack the type %s", spec.name(), lacking, spec.libraryType());
         Preconditions.checkArgument(lacking.isEmpty(), "'%s' was not created: the nodes %s lack the type and codecs %s. Put its jar on the"
                 + " class path of each node, and name its class in META-INF/services/%s", spec.name(), lacking, spec.type(),
                 ObjectType.class.getName());

@@ -88,7 +88,7 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
 
     /// The signature of an object's type.
     public List<String> type() {
-        if (libraryType().equals(TOPIC_TYPE.getFirst())) {
+        if (isTopic()) {
             return TOPIC_TYPE;
         }
         if (isRateLimiter()) {
@@ -114,6 +114,10 @@ public record Spec(Kind kind, String name, List<String> codecs, long capacity, l
     /// The name of its type if it is an [object][Kind#OBJECT] of one of the library's own; otherwise empty.
     public String libraryType() {
         return kind == Kind.OBJECT && codecs.getFirst().startsWith(ReservedNames.LIBRARY_PREFIX) ? codecs.getFirst() : "";
+    }
+
+    public boolean isTopic() {
+        return libraryType().equals(TOPIC_TYPE.getFirst());
     }
 
     /// Whether it is a priority queue or a graph.
