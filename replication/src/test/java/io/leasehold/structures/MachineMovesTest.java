@@ -97,7 +97,7 @@ final class MachineMovesTest {
     @Test
     void eachKindOutlivesTheNodesThatItHasBegunOn() {
         List<ContractRow> rows = ContractRow.on(ContractRow.Backing.CLUSTER)
-                .filter(row -> row.is("work-queue", "sorted-map", "object", "priority-queue", "graph", "rate-limiter")).toList();
+                .filter(row -> row.is("work-queue", "sorted-map", "object", "priority-queue", "topic", "graph", "rate-limiter")).toList();
         List<ContractRow.Opened> all = rows.stream().map(row -> row.open(client, row.type())).toList();
         all.forEach(opened -> opened.write().run());
         cluster.start(3, 4, 5);

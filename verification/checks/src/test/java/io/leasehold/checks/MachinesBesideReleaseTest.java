@@ -43,7 +43,7 @@ final class MachinesBesideReleaseTest {
     }
 
     @Test
-    void anEarlierNodeRefusesATopic_andNamesTheRelease(@TempDir Path root) {
+    void anEarlierNodeRefusesATopic_andNamesTheRelease(@TempDir Path root) throws IOException {
         try (TestCluster nodes = TestCluster.durable(root, 1).inProcesses()) {
             nodes.node(0).release(Version.V0_5_0.classPath());
             Leasehold client = nodes.startAll().connect();
