@@ -140,7 +140,7 @@ final class StructureContractTest {
     }
 
     static Stream<ContractRow> rowsWithCodecs() {
-        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map", "priority-queue", "graph"));
+        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map", "priority-queue", "topic", "graph"));
     }
 
     static Stream<ContractRow> rowsWithUpdates() {
@@ -178,7 +178,8 @@ final class StructureContractTest {
             StructureInfo info = client.describe(name).orElseThrow();
             assertThat(info.type()).isEqualTo(row.type());
             assertThat(info.kind()).hasToString(Map.of("flag", "other", "cache", "other", "work-queue", "other", "arena", "memory",
-                    "priority-queue", "object", "graph", "object", "replicated-arena", "object")
+                    "priority-queue", "object", "graph", "object", "replicated-arena", "object", "topic", "object",
+                    "rate-limiter", "object")
                     .getOrDefault(row.type(), row.type()));
             assertThat(info.replicas()).isEqualTo(row.backing() == Backing.REPLICATED ? 1 : 0);
             assertThat(info.parts().isEmpty()).isNotEqualTo(row.is("arena"));
