@@ -24,6 +24,8 @@ import io.leasehold.structures.StructureInfo;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Certificates;
 import io.leasehold.testsupport.Ports;
+import io.leasehold.testsupport.Relay;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,11 +133,12 @@ final class EmbeddedClusterTest {
         List<?> _ = List.of(stock(client), client.queue("queue", Codec.LONG).open(), client.workQueue("jobs", Codec.LONG).open(),
                 client.counter("counter").open(), client.sortedMap("sorted", KeyOrder.LONG, Codec.LONG).open(),
                 client.memory("memory", 64).open(), client.cache("cache", Codec.LONG, Codec.LONG).maximumSize(9).failIfLost().open(),
+                client.topic("topic", Codec.LONG).open(), client.rateLimiter("limiter", Codec.LONG).rate(1, LONG).open(),
                 client.counter("losable").recreateIfLost().open(), client.graph("graph", Codec.LONG).unreplicated().open());
 
         assertThat(client.list().stream().collect(Collectors.groupingBy(StructureInfo::replicas,
                 Collectors.mapping(StructureInfo::name, Collectors.joining(" "))))).isEqualTo(
-                        Map.of(3, "counter jobs memory queue sorted stock", 1, "single", 0, "cache graph losable old"));
+                        Map.of(3, "counter jobs limiter memory queue sorted stock topic", 1, "single", 0, "cache graph losable old"));
     }
 
     @Test
@@ -172,6 +175,62 @@ final class EmbeddedClusterTest {
 
         all.get(1).close();
         assertThat(stock(replaced).merge("nails", 1L, Long::sum)).isEqualTo(8);
+    }
+
+    @Test
+    void aNewHostReplacesALostOne_onceTheStructureWithItsOnlyReplicaThereIsDestroyed() {
+        List<Leasehold> all = startThree(builder -> builder);
+        stock(all.getFirst()).put("nails", 7L);
+        all.getFirst().counter("single").replicasOn(1).open().set(1);
+        all.get(1).close();
+
+        Leasehold replaced = start(instance(3, List.of(addresses.get(0), addresses.get(3), addresses.get(2)), "data3").replaceLostMember()
+                .lazy());
+        awaitObstacle(replaced, "until you destroy it");
+        all.getFirst().destroyCounter("single");
+
+        ready(replaced);
+        all.get(2).close();
+        assertThat(stock(replaced).merge("nails", 1L, Long::sum)).isEqualTo(8);
+    }
+
+    @Test
+    void aRemovedMemberStops_andItsClientGoesOn() {
+        List<Leasehold> all = startThree(builder -> builder);
+        Leasehold fourth = ready(start(instance(3, 4)));
+        stock(fourth).put("nails", 7L);
+
+        all.getFirst().members().remove(3);
+
+        assertThat(member(fourth).whenEnded()).succeedsWithin(LONG);
+        assertThat(member(fourth).obstacles()).containsExactly("the member has stopped");
+        assertThat(stock(fourth)).containsEntry("nails", 7L);
+    }
+
+    @Test
+    void foundersWithAnotherOrderFormNoCluster_andSayWhy() {
+        Leasehold first = start(instance(0, 3).lazy());
+        Leasehold second = start(instance(1, List.of(addresses.get(1), addresses.get(0), addresses.get(2)), "data1").lazy());
+
+        awaitObstacle(first, "leads to another node");
+        awaitObstacle(second, "leads to another node");
+        assertThat(member(first).whenReady()).isNotDone();
+    }
+
+    @Test
+    void aMemberListensBehindTheAddressThatOthersDial() throws IOException {
+        int port = Ports.unused();
+        try (Relay relay = new Relay(port)) {
+            String members = addresses.getFirst() + "," + relay.address();
+            Leasehold first = start(Leasehold.builder().member(members, root.resolve("first")).memberAddress(addresses.getFirst())
+                    .memberNode(SMALL, NodeSettings.DEFAULTS).lazy());
+            Leasehold behind = start(Leasehold.builder().member(members, root.resolve("behind")).memberAddress(relay.address())
+                    .memberNode(SMALL.withDevice(SMALL.device().withAddress("127.0.0.1", port)), NodeSettings.DEFAULTS));
+
+            stock(ready(first)).put("nails", 7L);
+            assertThat(stock(ready(behind))).containsEntry("nails", 7L);
+            behind.close();
+        }
     }
 
     @Test
