@@ -1,6 +1,7 @@
 package io.leasehold.trials.rehearsal;
 
 import com.google.common.base.Ascii;
+import java.util.List;
 
 /// The kinds of structure that a seed draws from.
 enum Kind {
@@ -9,6 +10,11 @@ enum Kind {
 
     boolean needsReplicas() {
         return compareTo(SORTED_MAP) >= 0;
+    }
+
+    /// Whether 0.5.0 lacks it.
+    boolean isLater() {
+        return !needsReplicas() && !List.of(MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, ARENA).contains(this);
     }
 
     boolean mayHaveReplicas() {

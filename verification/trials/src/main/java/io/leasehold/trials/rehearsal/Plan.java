@@ -88,8 +88,7 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         RandomGenerator random = new SplittableRandom(seed);
         Deployment deployment = Deployment.draw(random, release);
         List<Kind> kinds = Stream.concat(Stream.of(Kind.MAP, Kind.MAP, Kind.CACHE, Kind.QUEUE, Kind.WORK_QUEUE), Stream.of(Kind.values()))
-                .filter(kind -> deployment.isDurable || !kind.needsReplicas())
-                .filter(kind -> kind != Kind.TOPIC || release.isEmpty()).toList();
+                .filter(kind -> !kind.isLater() && (deployment.isDurable || !kind.needsReplicas())).toList();
         // A few structures are busy enough to race, and many let each action meet most kinds.
         List<Structure> structures = IntStream.range(0, random.nextBoolean() ? random.nextInt(1, 4) : random.nextInt(5, 12))
                 .mapToObj(number -> drawStructure(pick(kinds, random), number, deployment, random)).toList();
@@ -98,7 +97,7 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
                 .toList();
         List<Action> actions = Stream.generate(() -> pick(suitable, random)).limit(random.nextInt(1, 6)).toList();
         List<List<Step>> scenes = Stream.generate(() -> drawScene(actions, actions, random)).limit(random.nextInt(2, 6)).toList();
-        Plan plan = new Plan(seed, deployment, structures, scenes);
+        Plan plan = new Plan(seed, deployment, release.isEmpty() ? withLaterKinds(structures, deployment, seed) : structures, scenes);
         // The torture's nodes come with histories of their own.
         return (!deployment.hasDisks && seed % 3 < 2 ? plan.withClientKill(random) : plan).withOrders(actions, random)
                 .withDepartures(random).withOwnScene(Action.VOLATILE_FLOOD, deployment.isDurable, random)
@@ -145,6 +144,14 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
         List<Step> first = Stream.concat(scenes.getFirst().stream(), Stream.of(new Step(Action.KILL_CLIENT, random.nextLong()))).toList();
         return new Plan(seed, deployment, Stream.concat(structures.stream(), recorded).toList(),
                 Stream.concat(Stream.of(first), scenes.stream().skip(1)).toList());
+    }
+
+    /// These have a generator of their own, so that a seed keeps its scenes when a kind is added.
+    private static List<Structure> withLaterKinds(List<Structure> structures, Deployment deployment, long seed) {
+        RandomGenerator random = new SplittableRandom(~seed);
+        List<Kind> later = Stream.of(Kind.values()).filter(Kind::isLater).toList();
+        return IntStream.range(0, structures.size()).mapToObj(number -> random.nextInt(5) < 4 ? structures.get(number)
+                : drawStructure(pick(later, random), number, deployment, random)).toList();
     }
 
     private static Structure drawStructure(Kind kind, int number, Deployment deployment, RandomGenerator random) {
