@@ -3,9 +3,12 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.rig.TestNode;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.LockStep;
 import java.nio.file.Path;
@@ -62,6 +65,29 @@ final class TopicCostsTest {
     private static void awaitNoListenerThread(String name) {
         Await.until(TestCluster.LONG, "no subscription has a thread",
                 () -> Thread.getAllStackTraces().keySet().stream().noneMatch(thread -> thread.getName().contains("events-" + name)));
+    }
+
+    /// The local link has no streams, so its calls take a queue pair as those on a card do.
+    @Test
+    void aQueuePairParksReadsToo_andTopicsBeyondItsLimitStillDeliver() {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.LOCAL).memory(256 << 20).startAll()) {
+            Leasehold client = Leasehold.on(cluster.session("listener"));
+            List<RemoteTopic<Integer>> topics = IntStream.range(0, 3900).mapToObj(i -> client.topic("pair" + i, Codec.INT).open()).toList();
+            TopicListener first = new TopicListener(topics.getFirst());
+            topics.getFirst().publish(6);
+            first.expect(6);
+            Await.until(TestCluster.LONG, "its read is parked", () -> calls(cluster.node(0)) == 1);
+
+            List<TopicListener> listeners = topics.stream().map(TopicListener::new).toList();
+            topics.forEach(topic -> topic.publish(7));
+            listeners.forEach(listener -> listener.expect(7));
+            client.close();
+            Await.until(TestCluster.LONG, "the reads are withdrawn", () -> calls(cluster.node(0)) == 0);
+        }
+    }
+
+    private static long calls(TestNode node) {
+        return node.embedded().limits().stream().filter(usage -> usage.limit() == Limit.CALLS).mapToLong(LimitUsage::used).sum();
     }
 
     @Test
