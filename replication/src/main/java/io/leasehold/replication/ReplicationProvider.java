@@ -480,7 +480,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Invoke invoke) {
             int bytes = call.bytes();
             NodeAnswer refusal = objects.refusal(spec, invoke.operation(), () -> isFull(call, invoke, bytes), proposer::isUpgraded);
-            return refusal != null ? now(refusal) : proposer.propose(command, spec, bytes);
+            boolean isRevised = Objects.requireNonNull(host.groups()).catalogue().locks().takesClaims();
+            return refusal != null ? now(refusal) : !isRevised && objects.needsCurrent(spec, invoke.operation())
+                    ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, bytes);
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {
             guard.checkChange(call.principal(), spec.target(), load);

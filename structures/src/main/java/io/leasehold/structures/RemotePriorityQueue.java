@@ -2,10 +2,15 @@ package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
 import com.google.common.primitives.Longs;
+import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.structures.internal.client.queue.path.Taken;
+import io.leasehold.structures.internal.object.PriorityQueueType.Selection;
 import io.leasehold.structures.internal.object.PriorityQueueType.Verb;
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -21,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Elements are equal if their encodings are, which have up to 1 KiB. Operations are linearizable, and fail as [ReplicatedObject#apply]
 /// does.
+///
+/// It also serves as a leaderboard, whose scores are the priorities. The *rank* of an element is the number of those before it. Ranks,
+/// ranges, [#set] and trimming throw [UnsupportedOperationException] while a node is older than 0.6.0.
 ///
 /// @param <E> the elements
 public final class RemotePriorityQueue<E> implements RemoteStructure {
@@ -54,6 +62,102 @@ public final class RemotePriorityQueue<E> implements RemoteStructure {
     /// As [#raise], but lowers the priority.
     public long lower(E element, long amount) {
         return apply(Verb.ADD, element, -checked(amount)).count();
+    }
+
+    /// As [#raise], for an amount of either sign.
+    public long addToPriority(E element, long amount) {
+        return apply(Verb.ADD, element, amount).count();
+    }
+
+    /// Gives an element a priority, and returns whether the element is new.
+    public boolean set(E element, long priority) {
+        return run(Verb.SET, encode(element), Edit.NOTHING, priority).count() == 1;
+    }
+
+    /// As [#set], and in the same step removes all but the first `keep` elements. Returns whether the element is among those. If more than
+    /// 4,096 have to go, the rest go in further steps.
+    public boolean setAndTrim(E element, long priority, int keep) {
+        return trim(Verb.SET_AND_TRIM, element, priority, keep);
+    }
+
+    /// As [#setAndTrim], but it adds to the priority as [#addToPriority] does. An element that was trimmed begins at 0 again.
+    public boolean addAndTrim(E element, long amount, int keep) {
+        return trim(Verb.ADD_AND_TRIM, element, amount, keep);
+    }
+
+    private boolean trim(Verb verb, E element, long number, int keep) {
+        Selection rest = Selection.ofRanks(keep, Long.MAX_VALUE);
+        SortedResult result = run(verb, encode(element), Longs.toByteArray(keep), number);
+        if (result.hasMore()) {
+            long _ = removeAll(rest, true);
+        }
+        return result.count() == 1;
+    }
+
+    /// The rank of an element, if it is there; 0 for the first. It takes logarithmic time.
+    public OptionalLong rank(E element) {
+        long rank = run(Verb.RANK, encode(element), Edit.NOTHING, 0).count();
+        return rank < 0 ? OptionalLong.empty() : OptionalLong.of(rank);
+    }
+
+    /// As [#top], from the rank `first` on.
+    public List<Map.Entry<E, Long>> rangeByRank(long first, int count) {
+        return rangeByPriority(Long.MIN_VALUE, Long.MAX_VALUE, first, count);
+    }
+
+    /// As [#top], among the elements with priorities from `lowest` to `highest`, both included, and without the first `skipped` of those.
+    public List<Map.Entry<E, Long>> rangeByPriority(long lowest, long highest, long skipped, int count) {
+        Preconditions.checkArgument(count >= 0 && count <= Operation.BATCH_MAX, "count %s is outside 0 to %s", count, Operation.BATCH_MAX);
+        return entries(run(Verb.RANGE, new Selection(lowest, highest, skipped, count)));
+    }
+
+    /// The number of elements with priorities from `lowest` to `highest`, both included. It takes logarithmic time.
+    public long countByPriority(long lowest, long highest) {
+        return run(Verb.COUNT, new Selection(lowest, highest, 0, Long.MAX_VALUE)).count();
+    }
+
+    /// Removes the elements that [#countByPriority] counts, and returns how many. Each 4,096 go in one atomic step, the last ones first.
+    ///
+    /// @throws OutcomeUnknownException also if a step fails after earlier ones have removed elements
+    public long removeByPriority(long lowest, long highest) {
+        return removeAll(new Selection(lowest, highest, 0, Long.MAX_VALUE), false);
+    }
+
+    /// As [#removeByPriority], for up to `count` elements from the rank `first` on.
+    public long removeByRank(long first, long count) {
+        return removeAll(Selection.ofRanks(first, count), false);
+    }
+
+    private long removeAll(Selection all, boolean hasBegun) {
+        long removed = 0;
+        try {
+            SortedResult step;
+            do {
+                step = run(Verb.REMOVE_RANGE, new Selection(all.lowest(), all.highest(), all.skipped(), all.most() - removed));
+                removed += step.count();
+            } while (step.hasMore());
+            return removed;
+        } catch (LeaseException e) {
+            throw hasBegun || removed > 0 ? OutcomeUnknownException.of("a removal from '" + name() + "' has taken effect in part", e) : e;
+        }
+    }
+
+    private SortedResult run(Verb verb, Selection selection) {
+        return run(verb, selection.encode(), Edit.NOTHING, 0);
+    }
+
+    /// Runs an operation that a leader of 0.5.0 cannot decode.
+    private SortedResult run(Verb verb, byte[] key, byte[] other, long number) {
+        try {
+            return object.apply(new KeyedOperation<>(verb, key, other, number));
+        } catch (ObjectOperationException e) {
+            throw String.valueOf(e.getMessage()).contains(Decoder.OF_LATER_RELEASE)
+                    ? MachineOperation.needsCurrent("an operation on '" + name() + "'") : e;
+        }
+    }
+
+    private byte[] encode(E element) {
+        return ArrayCodec.encode(codec, Objects.requireNonNull(element));
     }
 
     private static long checked(long amount) {
@@ -116,7 +220,7 @@ public final class RemotePriorityQueue<E> implements RemoteStructure {
     }
 
     private SortedResult apply(Verb verb, E element, long number) {
-        return object.apply(new KeyedOperation<>(verb, ArrayCodec.encode(codec, Objects.requireNonNull(element)), Edit.NOTHING, number));
+        return object.apply(new KeyedOperation<>(verb, encode(element), Edit.NOTHING, number));
     }
 
     private List<Map.Entry<E, Long>> entries(SortedResult result) {

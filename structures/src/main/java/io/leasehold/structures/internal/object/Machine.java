@@ -84,6 +84,11 @@ public interface Machine<S, O, R> extends ObjectType<S, O, R> {
         return 0;
     }
 
+    /// Whether a replica of 0.5.0 could not apply an operation.
+    default boolean needsCurrent(O operation) {
+        return false;
+    }
+
     /// Whether a replica of 0.3.0 could not apply an operation.
     default boolean needsUpgrade(O operation) {
         return false;

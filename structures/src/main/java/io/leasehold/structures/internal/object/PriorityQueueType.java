@@ -2,13 +2,15 @@ package io.leasehold.structures.internal.object;
 
 import static io.leasehold.structures.internal.protocol.sorted.KeyedOperation.hashable;
 
+import com.google.common.base.Preconditions;
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.leasehold.structures.Codec;
-import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedResult;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import java.io.DataInput;
 import java.io.IOException;
@@ -26,16 +28,46 @@ import org.jspecify.annotations.Nullable;
 public final class PriorityQueueType implements Machine<PriorityQueueType.State, KeyedOperation<PriorityQueueType.Verb>, SortedResult> {
     public static final String NAME = "leasehold/priority-queue/1";
 
-    private static final Codec<KeyedOperation<Verb>> OPERATIONS =
-            KeyedOperation.codec(List.of(Verb.INSERT, Verb.ADD, Verb.REMOVE, Verb.POLL, Verb.GET, Verb.TOP, Verb.SIZE));
+    private static final Codec<KeyedOperation<Verb>> OPERATIONS = KeyedOperation.codec(List.of(Verb.INSERT, Verb.ADD, Verb.REMOVE,
+            Verb.POLL, Verb.GET, Verb.TOP, Verb.SIZE, Verb.SET, Verb.RANK, Verb.RANGE, Verb.COUNT, Verb.REMOVE_RANGE, Verb.SET_AND_TRIM,
+            Verb.ADD_AND_TRIM));
+    /// The most elements that one operation removes. This belongs to the format of a log.
+    private static final int REMOVED_MAX = 4096;
 
-    /// The results of `POLL`, `GET` and `TOP` have elements with their priorities, and the others a number.
-    public enum Verb { INSERT, ADD, REMOVE, POLL, GET, TOP, SIZE }
+    /// The results of `POLL`, `GET`, `TOP` and `RANGE` have elements with their priorities, and the others a number. 0.5.0 knows none
+    /// from `SET` on. `RANGE`, `COUNT` and `REMOVE_RANGE` have a [Selection] as their key, and the two that trim have `keep:i64` as the
+    /// other key. Those that remove many say whether more are left to remove.
+    public enum Verb { INSERT, ADD, REMOVE, POLL, GET, TOP, SIZE, SET, RANK, RANGE, COUNT, REMOVE_RANGE, SET_AND_TRIM, ADD_AND_TRIM }
+
+    /// Selects up to `most` of the elements with priorities from `lowest` to `highest`, after the first `skipped`: four times `i64`.
+    public record Selection(long lowest, long highest, long skipped, long most) {
+        /// Checks the ranges.
+        public Selection {
+            Preconditions.checkArgument(skipped >= 0 && most >= 0, "a rank or a count is negative");
+        }
+
+        public static Selection ofRanks(long first, long most) {
+            return new Selection(Long.MIN_VALUE, Long.MAX_VALUE, first, most);
+        }
+
+        private static Selection decode(byte[] bytes) {
+            return Decoder.read(bytes, in -> new Selection(in.i64(), in.i64(), in.i64(), in.i64()));
+        }
+
+        public byte[] encode() {
+            return new Encoder().i64(lowest).i64(highest).i64(skipped).i64(most).toBytes();
+        }
+    }
+
+    /// The ranks that a [Selection] has come to.
+    private record Ranks(long first, long count) {
+    }
 
     /// One replica. Operations on different elements may run at the same time.
     public static final class State {
-        private final SortedEntries ranked = new SortedEntries();
         private final Map<String, Long> priorities = new ConcurrentHashMap<>();
+        private volatile RankTree ranked = RankTree.EMPTY;
+        private volatile long sizeBytes;
 
         private State() {
         }
@@ -61,25 +93,57 @@ public final class PriorityQueueType implements Machine<PriorityQueueType.State,
         }
 
         /// Returns whether the element was there.
-        private boolean set(byte[] element, @Nullable Long priority) {
+        private synchronized boolean set(byte[] element, @Nullable Long priority) {
             Long old = priority == null ? priorities.remove(hashable(element)) : priorities.put(hashable(element), priority);
-            if (old != null) {
-                ranked.set(rank(element, old), null);
-            }
-            if (priority != null) {
-                ranked.set(rank(element, priority), Edit.NOTHING);
-            }
+            RankTree rest = old == null ? ranked : ranked.without(rank(element, old));
+            // The estimate decides what a full node takes, so it must stay that of released replicas.
+            sizeBytes += 2 * SortedEntries.bytesOf(element, Long.BYTES) * ((priority == null ? 0 : 1) - (old == null ? 0 : 1));
+            ranked = priority == null ? rest : rest.with(rank(element, priority));
             return old != null;
         }
 
-        private SortedResult top(long count) {
+        private Ranks find(Selection selection) {
+            long start = ranked.countBelow(rank(Edit.NOTHING, selection.highest));
+            long end = selection.lowest == Long.MIN_VALUE ? ranked.size : ranked.countBelow(rank(Edit.NOTHING, selection.lowest - 1));
+            long first = start + Math.min(selection.skipped, ranked.size);
+            return new Ranks(first, Math.clamp(end - first, 0, selection.most));
+        }
+
+        private SortedResult read(Ranks wanted) {
             List<Map.Entry<byte[], byte[]>> best = new ArrayList<>();
-            Iterator<byte[]> ranks = ranked.within(KeyRange.ALL, false).keySet().iterator();
-            while (best.size() < Math.min(count, Operation.BATCH_MAX) && ranks.hasNext()) {
+            Iterator<byte[]> ranks = ranked.from(wanted.first);
+            while (best.size() < Math.min(wanted.count, Operation.BATCH_MAX) && ranks.hasNext()) {
                 byte[] rank = ranks.next();
                 best.add(Map.entry(elementOf(rank), Longs.toByteArray(priorityOf(rank))));
             }
             return new SortedResult(best.size(), best, false);
+        }
+
+        private SortedResult top(long count) {
+            return read(new Ranks(0, count));
+        }
+
+        /// It begins with the last, so that a trim in several steps never takes a better element than it leaves.
+        private SortedResult remove(Selection selection) {
+            Ranks doomed = find(selection);
+            long count = Math.min(doomed.count, REMOVED_MAX);
+            Iterator<byte[]> ranks = ranked.from(doomed.first + doomed.count - count);
+            for (long i = 0; i < count; i++) {
+                set(elementOf(ranks.next()), null);
+            }
+            return new SortedResult(count, List.of(), count < doomed.count);
+        }
+
+        private SortedResult setAndTrim(KeyedOperation<Verb> operation) {
+            set(operation.key(), operation.verb() == Verb.ADD_AND_TRIM ? sum(operation) : operation.number());
+            long keep = Longs.fromByteArray(operation.other());
+            boolean stays = rankOf(operation.key()) < keep;
+            return new SortedResult(stays ? 1 : 0, List.of(), remove(Selection.ofRanks(keep, Long.MAX_VALUE)).hasMore());
+        }
+
+        private long rankOf(byte[] element) {
+            Long priority = get(element);
+            return priority == null ? -1 : ranked.countBelow(rank(element, priority));
         }
     }
 
@@ -109,8 +173,14 @@ public final class PriorityQueueType implements Machine<PriorityQueueType.State,
 
     @Override
     public void check(State state, KeyedOperation<Verb> operation) {
-        if (operation.verb() == Verb.ADD) {
+        Verb verb = operation.verb();
+        if (verb == Verb.ADD || verb == Verb.ADD_AND_TRIM) {
             long _ = state.sum(operation);
+        }
+        if (verb == Verb.SET_AND_TRIM || verb == Verb.ADD_AND_TRIM) {
+            Selection _ = Selection.ofRanks(Longs.fromByteArray(operation.other()), 0);
+        } else if (verb == Verb.REMOVE_RANGE) {
+            Selection _ = Selection.decode(operation.key());
         }
     }
 
@@ -137,16 +207,33 @@ public final class PriorityQueueType implements Machine<PriorityQueueType.State,
             }
             case TOP -> state.top(operation.number());
             case SIZE -> SortedResult.of(state.priorities.size());
+            case SET -> SortedResult.of(state.set(element, operation.number()) ? 0 : 1);
+            case RANK -> SortedResult.of(state.rankOf(element));
+            case RANGE -> state.read(state.find(Selection.decode(element)));
+            case COUNT -> SortedResult.of(state.find(Selection.decode(element)).count);
+            case REMOVE_RANGE -> state.remove(Selection.decode(element));
+            case SET_AND_TRIM, ADD_AND_TRIM -> state.setAndTrim(operation);
         };
     }
 
     @Override
     public boolean isQuery(KeyedOperation<Verb> operation) {
-        return operation.verb() == Verb.GET || operation.verb() == Verb.TOP || operation.verb() == Verb.SIZE;
+        return switch (operation.verb()) {
+            case GET, TOP, SIZE, RANK, RANGE, COUNT -> true;
+            default -> false;
+        };
+    }
+
+    @Override
+    public boolean needsCurrent(KeyedOperation<Verb> operation) {
+        return operation.verb().compareTo(Verb.SET) >= 0;
     }
 
     private static boolean isOnOneElement(KeyedOperation<Verb> operation) {
-        return operation.verb() != Verb.POLL && operation.verb() != Verb.TOP && operation.verb() != Verb.SIZE;
+        return switch (operation.verb()) {
+            case INSERT, ADD, REMOVE, GET, SET -> true;
+            default -> false;
+        };
     }
 
     @Override
@@ -161,13 +248,16 @@ public final class PriorityQueueType implements Machine<PriorityQueueType.State,
 
     @Override
     public boolean mayGrow(KeyedOperation<Verb> operation) {
-        return operation.verb() == Verb.INSERT || operation.verb() == Verb.ADD;
+        return switch (operation.verb()) {
+            case INSERT, ADD, SET, SET_AND_TRIM, ADD_AND_TRIM -> true;
+            default -> false;
+        };
     }
 
     /// An element takes about as much in the hash table as among the ranks.
     @Override
     public long sizeBytes(State state) {
-        return 2 * state.ranked.sizeBytes();
+        return state.sizeBytes;
     }
 
     @Override
@@ -177,7 +267,8 @@ public final class PriorityQueueType implements Machine<PriorityQueueType.State,
 
     @Override
     public Snapshot snapshot(State state) {
-        return state.ranked.capture();
+        RankTree captured = state.ranked;
+        return out -> SortedEntries.writeKeys(captured.from(0), out);
     }
 
     @Override

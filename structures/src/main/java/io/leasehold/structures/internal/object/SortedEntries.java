@@ -163,6 +163,15 @@ public final class SortedEntries {
         };
     }
 
+    /// Writes a snapshot whose values are all empty.
+    static void writeKeys(Iterator<byte[]> keys, DataOutput out) throws IOException {
+        Pieces empty = Pieces.of(Edit.NOTHING);
+        while (keys.hasNext()) {
+            writeEntry(out, keys.next(), empty);
+        }
+        out.writeInt(END);
+    }
+
     private static void writeEntry(DataOutput out, byte[] key, Pieces value) throws IOException {
         out.writeInt(key.length);
         out.write(key);

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.ByteArrayDataOutput;
 import com.google.common.io.ByteStreams;
+import com.google.common.primitives.Longs;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.object.FencedMapType.Fenced;
+import io.leasehold.structures.internal.object.PriorityQueueType.Selection;
+import io.leasehold.structures.internal.object.PriorityQueueType.Verb;
 import io.leasehold.structures.internal.protocol.sorted.KeyRange;
 import io.leasehold.structures.internal.protocol.sorted.KeyedOperation;
 import io.leasehold.structures.internal.protocol.sorted.SortedOperation;
@@ -38,12 +41,19 @@ final class LibraryTypesTest implements RunSeed.Reported {
         return HexFormat.of().formatHex(type.apply(state, operation).encode());
     }
 
+    private <V> KeyedOperation<V> draw(V verb) {
+        boolean selects = List.<Object>of(Verb.RANGE, Verb.COUNT, Verb.REMOVE_RANGE).contains(verb);
+        boolean trims = List.<Object>of(Verb.SET_AND_TRIM, Verb.ADD_AND_TRIM).contains(verb);
+        Selection range = new Selection(random.nextInt(-2, 5), 5, random.nextInt(2), 2);
+        return new KeyedOperation<>(verb, selects ? range.encode() : new byte[random.nextInt(5)],
+                trims ? Longs.toByteArray(random.nextInt(5)) : new byte[random.nextInt(5)], random.nextInt(-2, 5));
+    }
+
     private <S, V> void assertPromises(ObjectType<S, KeyedOperation<V>, SortedResult> type, List<V> verbs) throws IOException {
-        Supplier<KeyedOperation<V>> any = () -> new KeyedOperation<>(verbs.get(random.nextInt(verbs.size())), new byte[random.nextInt(5)],
-                new byte[random.nextInt(5)], random.nextInt(-2, 5));
+        Supplier<KeyedOperation<V>> any = () -> draw(verbs.get(random.nextInt(verbs.size())));
         S state = type.create();
         int swaps = 0;
-        for (int step = 0; step < Tier.of(1_000, 50_000); step++) {
+        for (int step = 0; step < Tier.of(2_000, 50_000); step++) {
             List<KeyedOperation<V>> pair = List.of(any.get(), any.get());
             List<String> results = new ArrayList<>();
             byte[] before = snapshot(type, state, () -> pair.forEach(one -> results.add(run(type, state, one))));
@@ -77,6 +87,13 @@ final class LibraryTypesTest implements RunSeed.Reported {
         String first = "00" + "00000001aa" + "00000001bb" + "0000000000000002";
 
         assertThat(snapshotAfter(new PriorityQueueType(), first)).isEqualTo("00000009" + "7ffffffffffffffdaa" + "00000000" + "ffffffff");
+        assertThat(snapshotAfter(new PriorityQueueType(), "0c" + "00000001aa" + "00000008" + "0000000000000001" + "0000000000000002"))
+                .isEqualTo(snapshotAfter(new PriorityQueueType(), first));
+        assertThat(List.of(Verb.SET, Verb.RANK, Verb.RANGE, Verb.COUNT, Verb.REMOVE_RANGE, Verb.SET_AND_TRIM, Verb.ADD_AND_TRIM))
+                .map(verb -> (int) ArrayCodec.encode(new PriorityQueueType().operations(), draw(verb))[0])
+                .containsExactly(7, 8, 9, 10, 11, 12, 13);
+        assertThat(new Selection(1, 2, 3, 4).encode()).asHexString()
+                .isEqualTo("0000000000000001" + "0000000000000002" + "0000000000000003" + "0000000000000004");
         assertThat(snapshotAfter(new GraphType(), first))
                 .isEqualTo("00000005" + "0001aa00bb" + "00000000" + "00000005" + "0001bb00aa" + "00000000" + "ffffffff");
     }

@@ -12,6 +12,7 @@ import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.ObjectOperationException;
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
@@ -401,6 +402,18 @@ public final class ClusterClient {
             response = request.get();
         }
         return response;
+    }
+
+    /// As [#onceUpgraded], for a request that may need 0.6.0 on all members.
+    ///
+    /// @throws UnsupportedOperationException if the leader keeps refusing it for that reason
+    public Response onceCurrent(RetryDeadline deadline, Supplier<Response> request) {
+        Response first = request.get();
+        Response last = first.answer().equals(Request.NOT_CURRENT) ? onceUpgraded(deadline, request) : first;
+        if (last.answer().equals(Request.NOT_CURRENT)) {
+            throw MachineOperation.needsCurrent(deadline.what());
+        }
+        return last;
     }
 
     /// Sends a request that changes nothing to the leader of `group`.

@@ -165,7 +165,7 @@ public final class ObjectStore implements MachineStore {
     }
 
     public byte[] apply(RetryDeadline deadline, byte[] operation, boolean isQuery) {
-        return resultOf(applySince(LogPosition.NONE, deadline, operation, isQuery), deadline);
+        return resultOf(client.onceCurrent(deadline, () -> applySince(LogPosition.NONE, deadline, operation, isQuery)), deadline);
     }
 
     /// See [ClusterClient#runSince].

@@ -134,6 +134,15 @@ public final class ObjectHost implements AutoCloseable {
         return refusal(typeOf(spec.type()), operation, isFull, isUpgraded);
     }
 
+    /// See [Machine#needsCurrent]. It comes after [#refusal] has found none.
+    public boolean needsCurrent(Spec spec, byte[] operation) {
+        return isOfLibrary(spec) && needsCurrent(typeOf(spec.type()), operation);
+    }
+
+    private static <O> boolean needsCurrent(Machine<?, O, ?> type, byte[] bytes) {
+        return type.needsCurrent(ArrayCodec.decode(type.operations(), bytes));
+    }
+
     static <O> @Nullable NodeAnswer refusal(Machine<?, O, ?> type, byte[] bytes, BooleanSupplier isFull,
             BooleanSupplier isUpgraded) {
         boolean mayGrow;
