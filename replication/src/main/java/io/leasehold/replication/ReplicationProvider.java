@@ -25,6 +25,7 @@ import io.leasehold.replication.stream.IncomingStreams;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.LogPosition;
@@ -439,6 +440,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     ? proposer.settings(slot, spec) : spec.isRateLimiter() ? proposeIfAllCurrent(call, command, proposer, spec)
                     : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
             case Request.Propose(Command command) -> command.operation() instanceof Operation.GiveBack
+                    || (command.operation() instanceof Operation.Edits(List<Edit> edits) && Edit.needCurrent(edits))
                     ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, call.bytes());
             case Request.Fetch fetch -> spec.kind() == Spec.Kind.QUEUE || fetch.keys().size() > Operation.BATCH_MAX
                     ? now(Response.DECLINED.answer()) : proposer.fetch(fetch, spec, shortcuts);

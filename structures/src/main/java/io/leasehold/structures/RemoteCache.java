@@ -208,6 +208,16 @@ public final class RemoteCache<K, V> implements RemoteStructure {
         return store().onKey(encoded, partition -> partition.retime(encoded, lifeNanos));
     }
 
+    /// See [RemoteHashMap#remainingTimeToLive]. It includes expiry after access, and does not count as an access.
+    public Optional<Duration> remainingTimeToLive(K key) {
+        return map.remainingTimeToLive(key);
+    }
+
+    /// See [RemoteHashMap#replaceKeepingTimeToLive]. It counts as an access.
+    public @Nullable V replaceKeepingTimeToLive(K key, V value) {
+        return map.replaceKeepingTimeToLive(key, value);
+    }
+
     /// Replaces a value that has the encoding of `expected`, and leaves the entry's time to live as it is.
     /// @hidden
     @InternalApi

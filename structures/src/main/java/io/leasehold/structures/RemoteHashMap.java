@@ -23,6 +23,9 @@ import io.leasehold.structures.internal.client.map.view.ValuesView;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
+import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Collection;
@@ -31,6 +34,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiConsumer;
@@ -196,6 +200,26 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     @Override
     public @Nullable V put(K key, V value) {
         return run("put", key(key), Change.put(values, value(value), lifeNanos)).previous();
+    }
+
+    /// How much longer the entry of `key` lives, rounded up to a millisecond. It is zero if the entry does not expire, and empty if there
+    /// is none. The node always answers, so a replicated map takes as long as for a write.
+    ///
+    /// @throws UnsupportedOperationException if a node is older than 0.6.0
+    /// @throws IllegalArgumentException if the handle cannot take [AccessPath#CALLS], whichever path it has
+    public Optional<Duration> remainingTimeToLive(K key) {
+        byte[] encoded = ArrayCodec.encode(store.get().codecs().keys(), key(key));
+        Edit.checkLength("key", encoded.length, Edit.KEY_BYTES_MAX);
+        long nanos = store.get().lifeNanos(encoded);
+        return nanos < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(Math.ceilDiv(nanos, 1_000_000)));
+    }
+
+    /// As [#replace(Object, Object)], but the entry expires when it would have. It never creates an entry, which would have no life to
+    /// keep. It fails as [#remainingTimeToLive] does, and without replicas it takes values of up to 16 MiB.
+    public @Nullable V replaceKeepingTimeToLive(K key, V value) {
+        Change<V> change = Change.replace(values, value(value), ManagedProtocol.KEEP_LIFE);
+        store.get().replaceKeepingLife(key(key), change);
+        return change.previous();
     }
 
     /// As [#put(Object, Object)], for a time: the entry expires `timeToLive` from now.

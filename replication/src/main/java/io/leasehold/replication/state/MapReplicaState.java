@@ -118,8 +118,7 @@ public final class MapReplicaState extends TableReplicaState {
             boolean isMet = edit.condition() == Edit.Condition.ALWAYS || edit.isMetBy(row == null ? null : Row.value(row));
             ByteBuffer next = row;
             if (isMet && edit.action() != Edit.Action.KEEP) {
-                next = edit.action() == Edit.Action.REMOVE ? null
-                        : Row.of(edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros(), edit.value(), shortRow);
+                next = edit.action() == Edit.Action.REMOVE ? null : Row.of(expiryAfter(edit, row), edit.value(), shortRow);
                 long growthBytes = Rows.bytesOf(edit.key(), next) - Rows.bytesOf(edit.key(), row);
                 if (now.hasTermId && expires(next) && !expires(row)) {
                     growthBytes = Math.max(growthBytes, expiryBytesOf(edit.key()));
@@ -130,9 +129,20 @@ public final class MapReplicaState extends TableReplicaState {
                 reindex(edit.key(), row, next, next == null ? ChangeEvent.Type.REMOVED : row == null ? ChangeEvent.Type.CREATED
                         : ChangeEvent.Type.UPDATED);
             }
-            outcomes.add(new NodeAnswer.Outcome(row != null, isMet, row != null && edit.wantsValue() ? Row.copyOfValue(row)
-                    : Edit.NOTHING));
+            outcomes.add(new NodeAnswer.Outcome(row != null, isMet, row != null && edit.wantsValue() ? answer(edit, row) : Edit.NOTHING));
             return next;
+        }
+
+        private long expiryAfter(Edit edit, @Nullable ByteBuffer row) {
+            if (edit.lifeMicros() == Edit.PRESENT_LIFE) {
+                return row == null ? 0 : Row.expiryMicros(row);
+            }
+            return edit.lifeMicros() == 0 ? 0 : now.timeMicros + edit.lifeMicros();
+        }
+
+        private byte[] answer(Edit edit, ByteBuffer row) {
+            return edit.action() == Edit.Action.KEEP && edit.lifeMicros() == Edit.PRESENT_LIFE
+                    ? Longs.toByteArray(expires(row) ? Row.expiryMicros(row) - now.timeMicros : 0) : Row.copyOfValue(row);
         }
     }
 

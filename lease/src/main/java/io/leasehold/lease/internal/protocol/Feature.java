@@ -61,7 +61,7 @@ public enum Feature {
     LOOKUPS(26),
     /// The resident engine parks requests, and the node accepts a stream for them.
     PARKING(28),
-    /// The resident engine clears a map, and reads or claims the key of a cache in one call.
+    /// The resident engine clears a map, reads or claims the key of a cache in one call, and tells or keeps an entry's remaining life.
     COMPOUND_CALLS(29),
     /// The node is volatile, and its engine runs the machine of holds for its locks.
     HOLDS(30),

@@ -69,6 +69,11 @@ public final class SortedMapType implements Machine<SortedEntries, SortedOperati
     }
 
     @Override
+    public boolean needsCurrent(SortedOperation operation) {
+        return operation instanceof SortedOperation.Write write && Edit.needCurrent(write.edits());
+    }
+
+    @Override
     public long sizeBytes(SortedEntries state) {
         return state.sizeBytes();
     }

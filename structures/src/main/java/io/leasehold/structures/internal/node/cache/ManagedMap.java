@@ -161,6 +161,12 @@ public final class ManagedMap {
         return entry == null ? -1 : entry.isDoomed ? 1 : entry.deadline == 0 ? 0 : Math.max(1, entry.deadline - memory.nanos());
     }
 
+    /// When an entry expires unless it is used. New settings of a cache shorten its record, and not its block.
+    public long expiryOf(BlockBuffer stored) {
+        Eviction.Tracked entry = tracked(stored.hash());
+        return entry == null ? stored.expiry() : entry.expiry;
+    }
+
     /// See [ManagedProtocol#DOOM]. It returns whether the key has an entry.
     boolean doom(long nanos) {
         Eviction.Tracked entry = tracked(map.hash());
@@ -258,7 +264,9 @@ public final class ManagedMap {
         }
         // Most writes to a map with events need no time.
         long nowNanos = eviction != null || lifeNanos != 0 ? memory.nanos() : 0;
-        long deadline = deadlineOf(lifeNanos, nowNanos);
+        // Only a cache has records of its entries.
+        long deadline = lifeNanos == ManagedProtocol.KEEP_LIFE && eviction == null && stored != null && isLive ? stored.expiry()
+                : deadlineOf(lifeNanos, nowNanos);
         long expiry = lifetimes.expiryOf(deadline, nowNanos);
         if (expiry != 0) {
             requireRoomForExpiry();

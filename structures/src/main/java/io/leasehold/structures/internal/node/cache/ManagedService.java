@@ -27,8 +27,8 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
         }
         try {
             switch (code) {
-                case 0, 1, MapProtocol.BATCH, MapProtocol.SCAN, MapProtocol.SIZE, MapProtocol.JANITOR, MapProtocol.CLEAR ->
-                    entries.serve(operations.position(operations.position() - 1), mayWrite, results);
+                case 0, 1, MapProtocol.BATCH, MapProtocol.SCAN, MapProtocol.SIZE, MapProtocol.JANITOR, MapProtocol.CLEAR,
+                        MapProtocol.LIFE -> entries.serve(operations.position(operations.position() - 1), mayWrite, results);
                 case ManagedProtocol.EVENTS -> {
                     byte[] page = managed.events.read(new Position(operations.getLong(), operations.getLong()), operations.get() != 0)
                             .encode();

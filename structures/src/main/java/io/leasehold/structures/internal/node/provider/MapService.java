@@ -125,7 +125,7 @@ public final class MapService implements Service {
             return;
         }
         isBatch = code == MapProtocol.BATCH;
-        isTimed = (isBatch || code == MapProtocol.SCAN ? operations.get() : code) != 0;
+        isTimed = (isBatch || code == MapProtocol.SCAN || code == MapProtocol.LIFE ? operations.get() : code) != 0;
         long clientNanos = operations.getLong();
         nowNanos = 0;
         if (isTimed) {
@@ -136,6 +136,8 @@ public final class MapService implements Service {
         results.room(MapProtocol.TIME_BYTES).position(start + MapProtocol.TIME_BYTES);
         if (code == MapProtocol.SCAN) {
             scan(ScanPage.decode(operations));
+        } else if (code == MapProtocol.LIFE) {
+            tellLife();
         } else {
             int count = isBatch ? operations.getChar() : Byte.toUnsignedInt(operations.get());
             if (count == MapProtocol.EXPIRE) {
@@ -167,6 +169,17 @@ public final class MapService implements Service {
         results.room(Integer.BYTES).putInt(0);
         int next = map.scanner().write(page, expiry -> expiry - now(), results);
         results.bytes().putInt(start, next);
+    }
+
+    private void tellLife() {
+        int keyBytes = StructureCalls.skipBytes(operations);
+        if (keyBytes > KeyValueBlock.KEY_BYTES_MAX) {
+            throw new Declined("the key is too long");
+        }
+        map.key(StructureCalls.arrayOf(operations), operations.position() - keyBytes, keyBytes);
+        BlockBuffer entry = live(map.find(false));
+        long expiry = entry == null ? 0 : managed == null ? entry.expiry() : managed.expiryOf(entry);
+        results.room(Long.BYTES).putLong(entry == null ? -1 : expiry == 0 ? 0 : Math.max(1, expiry - now()));
     }
 
     private void clear(int position) {
@@ -295,8 +308,9 @@ public final class MapService implements Service {
         operation.next();
         ChangeKind kind = operation.kind;
         setKey();
+        boolean keepsLife = kind.hasValue() && operation.lifeNanos() == ManagedProtocol.KEEP_LIFE;
         if (kind.hasValue()) {
-            long lifeNanos = operation.lifeNanos();
+            long lifeNanos = keepsLife ? 0 : operation.lifeNanos();
             setValue(lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);
         }
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -305,6 +319,9 @@ public final class MapService implements Service {
             }
             BlockBuffer entry = live(map.find(kind.readsValue()));
             Action action = report(entry);
+            if (keepsLife && action == Action.WRITE) {
+                setValue(entry == null ? 0 : entry.expiry());
+            }
             if (action == Action.WRITE && !map.hasMemory()) {
                 // A conditional write asks only now, so that it needs no memory if it keeps the entry.
                 map.reserve();

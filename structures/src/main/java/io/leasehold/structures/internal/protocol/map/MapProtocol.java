@@ -29,6 +29,11 @@ import java.util.List;
 /// ```
 /// clear      = -5:u8 position:u32          results = next:u32 removed:u32
 /// ```
+/// It also tells how long an entry still lives, which is 0 for ever and -1 without one, and takes [ManagedProtocol#KEEP_LIFE] in any map.
+///
+/// ```
+/// life       = -6:u8 time key:bytes        results = time nanos:i64
+/// ```
 public final class MapProtocol {
     /// The code of a kind is its index here.
     public static final List<ChangeKind> KINDS = List.of(ChangeKind.GET, ChangeKind.CONTAINS, ChangeKind.PUT, ChangeKind.SET,
@@ -43,6 +48,7 @@ public final class MapProtocol {
     public static final byte SIZE = -3;
     public static final byte JANITOR = -4;
     public static final byte CLEAR = -5;
+    public static final byte LIFE = -6;
 
     public static final byte NOT_RUN = 0;
     public static final byte ABSENT = 1;

@@ -12,13 +12,16 @@ import org.jspecify.annotations.Nullable;
 /// Says what to do with one key of a map.
 ///
 /// @param digest the [#digestOf] the value that the key must have, for [Condition#EQUAL]
-/// @param lifeMicros how long the written value lives; 0 for ever
+/// @param lifeMicros how long the written value lives; 0 for ever. With [#PRESENT_LIFE] a write keeps the life that the entry has, and
+///        a read answers with that in place of the value, as `micros:i64`.
 /// @param wantsValue whether the answer includes the value that the key had
 @SuppressWarnings("ArrayRecordComponent") // Values have up to 64 MiB, so they are not copied; no code compares edits.
 public record Edit(byte[] key, Condition condition, byte[] digest, Action action, byte[] value, long lifeMicros, boolean wantsValue) {
     public static final int KEY_BYTES_MAX = 64 << 10;
     public static final int VALUE_BYTES_MAX = 64 << 20;
     static final long LIFE_MICROS_MAX = TimeUnit.MICROSECONDS.convert(MapOptions.TIME_TO_LIVE_MAX);
+    /// A member of 0.5.0 cannot decode it.
+    public static final long PRESENT_LIFE = -1;
     public static final byte[] NOTHING = {};
 
     /// When the action applies.
@@ -39,7 +42,7 @@ public record Edit(byte[] key, Condition condition, byte[] digest, Action action
     public Edit {
         checkLength("key", key.length, KEY_BYTES_MAX);
         checkLength("value", value.length, VALUE_BYTES_MAX);
-        Preconditions.checkArgument(lifeMicros >= 0 && lifeMicros <= LIFE_MICROS_MAX, "the time to live is out of range");
+        Preconditions.checkArgument(lifeMicros >= PRESENT_LIFE && lifeMicros <= LIFE_MICROS_MAX, "the time to live is out of range");
     }
 
     public static void checkLength(String what, long bytes, int limit) {
@@ -54,6 +57,15 @@ public record Edit(byte[] key, Condition condition, byte[] digest, Action action
     public static boolean hasAny(List<Edit> edits, Action action) {
         for (int i = 0; i < edits.size(); i++) {
             if (edits.get(i).action == action) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public static boolean needCurrent(List<Edit> edits) {
+        for (int i = 0; i < edits.size(); i++) {
+            if (edits.get(i).lifeMicros == PRESENT_LIFE) {
                 return true;
             }
         }

@@ -13,7 +13,7 @@ public final class CallTime {
         return request.put((byte) (isInUse ? 1 : 0)).putLong(isInUse ? expiry.now() : 0);
     }
 
-    static void read(ExpiryClock expiry, ByteBuffer results) {
+    public static void read(ExpiryClock expiry, ByteBuffer results) {
         boolean isInUse = results.get() != 0;
         long nanos = results.getLong();
         if (isInUse) {

@@ -62,6 +62,8 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     private final MapPath<K, V> path;
     /// A closed engine lets go of it. The JDK's cleaner keeps the library's classes for as long as anything refers to a mapping.
     private volatile @Nullable MappedReads<K, V> mapped;
+    /// Guarded by this.
+    private @Nullable LifeCalls<K, V> lives;
 
     private record OneSided<K, V>(Resizer resizer, MapPath<K, V> path) {
         static <K, V> OneSided<K, V> of(MapContext<K, V> context) {
@@ -258,6 +260,13 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         }
     }
 
+    public synchronized LifeCalls<K, V> lives() {
+        if (lives == null) {
+            lives = LifeCalls.of(this);
+        }
+        return lives;
+    }
+
     public ManagedCalls managedCalls() {
         return new ManagedCalls(link, context.name());
     }
@@ -276,6 +285,13 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
     public void close() {
         mapped = null;
         link.close();
+        LifeCalls<K, V> opened;
+        synchronized (this) {
+            opened = lives;
+        }
+        if (opened != null) {
+            opened.close();
+        }
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.map.replicated;
 
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Longs;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
@@ -14,11 +15,13 @@ import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.state.MapCodecs;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.memory.BulkChange;
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
+import io.leasehold.structures.internal.replicated.protocol.LogPosition;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Place;
@@ -312,6 +315,35 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
                 throw failure;
             }
         }
+    }
+
+    @Override
+    public long lifeNanos(byte[] key) {
+        NodeAnswer.Outcome found = runOnLife("remainingTimeToLive",
+                new Edit(key, Edit.Condition.ALWAYS, Edit.NOTHING, Edit.Action.KEEP, Edit.NOTHING, Edit.PRESENT_LIFE, true));
+        return found.wasPresent() ? Longs.fromByteArray(found.value()) * 1000 : -1;
+    }
+
+    @Override
+    public void replaceKeepingLife(K key, Change<V> change) {
+        Step step = new Step(key, change);
+        try {
+            step.take(runOnLife("replaceKeepingTimeToLive", new Edit(step.key, Edit.Condition.PRESENT, Edit.NOTHING, Edit.Action.WRITE,
+                    Objects.requireNonNull(step.edit).value(), Edit.PRESENT_LIFE, true)));
+        } finally {
+            holderOf(step.key).events.noteWrite(step.key);
+        }
+    }
+
+    private NodeAnswer.Outcome runOnLife(String operation, Edit edit) {
+        RetryDeadline deadline = client.begin(operation + what);
+        NodeAnswer answer = client.onceCurrent(deadline,
+                () -> client.runSince(LogPosition.NONE, holderOf(edit.key()).place, new Operation.Edits(List.of(edit)), deadline)).answer();
+        if (answer instanceof NodeAnswer.Invalid(String why) && why.contains("the time to live is out of range")) {
+            // That is how a node of 0.5.0 refuses it.
+            throw MachineOperation.needsCurrent(deadline.what());
+        }
+        return ClusterClient.expect(answer, NodeAnswer.Edited.class, deadline).outcomes().getFirst();
     }
 
     @Override

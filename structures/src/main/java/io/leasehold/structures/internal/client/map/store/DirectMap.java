@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.client.map.change.MapPath;
 import io.leasehold.structures.internal.client.map.change.Remapping;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.engine.JanitorTimer;
+import io.leasehold.structures.internal.client.map.engine.LifeCalls;
 import io.leasehold.structures.internal.client.map.engine.ManagedCalls;
 import io.leasehold.structures.internal.client.map.engine.ManagedDriver;
 import io.leasehold.structures.internal.client.map.engine.MapEngine;
@@ -327,6 +328,10 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
             context().expiry().note();
             context().near().invalidate(context().hasher().hashBytesToLong(key));
         }
+    }
+
+    <T> T onLives(Function<LifeCalls<K, V>, T> use) {
+        return calls.call(map -> use.apply(map.lives()));
     }
 
     /// See [JanitorTimer#follow()].

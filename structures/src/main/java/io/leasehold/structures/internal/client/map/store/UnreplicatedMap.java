@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.map.store;
 
+import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.format.map.CacheSettings;
 import io.leasehold.structures.internal.protocol.map.EventPage;
@@ -26,6 +27,16 @@ public interface UnreplicatedMap<K, V> extends MapStore<K, V> {
     ///
     /// @param obstacle follows the name in the message
     void requireCurrentNodes(String obstacle);
+
+    @Override
+    default long lifeNanos(byte[] key) {
+        return onKey(key, map -> map.onLives(lives -> lives.read(key)));
+    }
+
+    @Override
+    default void replaceKeepingLife(K key, Change<V> change) {
+        Change<V> _ = onKey(change.keyBytes(codecs().keys(), key), map -> map.onLives(lives -> lives.replace(key, change)));
+    }
 
     @Override
     default boolean loadsAll() {
