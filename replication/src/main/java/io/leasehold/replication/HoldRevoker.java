@@ -7,7 +7,7 @@ import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
 import io.leasehold.structures.internal.node.holds.Holds;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class HoldRevoker {
     void checkRights(Claimant client, LockTable table, Proposer proposer) {
         if (sessions.containsKey(client) && checked.add(client)) {
             revoke(table.claimsOf(client.id, client.principal).stream()
-                    .filter(row -> !guard.may(client.principal, LockRequest.target(row.name()), true)).toList(), proposer);
+                    .filter(row -> !guard.may(client.principal, HoldKind.target(row.name()), true)).toList(), proposer);
         }
     }
 

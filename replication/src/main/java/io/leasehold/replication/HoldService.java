@@ -6,11 +6,13 @@ import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.state.LockChange;
 import io.leasehold.replication.state.LockTable;
 import io.leasehold.structures.internal.node.holds.Holds;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
+import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +40,11 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
         } catch (IllegalArgumentException e) {
             return invalid(String.valueOf(e.getMessage()));
         }
+        if (request instanceof HoldRequest.Census census) {
+            // It must not be what ends the way back to 0.5.0.
+            return CompletableFuture.supplyAsync(() -> new Response(0, table.answer(new HoldResponse.Keys(table.keysOf(census).stream()
+                    .filter(key -> guard.may(session.principal(), HoldKind.target(key), false)).toList()))), slow);
+        }
         if (!table.isReplicated()) {
             return CompletableFuture.completedFuture(Response.DECLINED);
         }
@@ -48,14 +55,32 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
 
     private CompletableFuture<Response> serve(HoldRequest request) {
         return switch (request) {
-            case HoldRequest.Acquire acquire -> acquire.permits() == 1 ? acquire(acquire) : invalid("a lock has one permit");
+            case HoldRequest.Acquire acquire -> acquire.hasFittingPermits() ? acquire(acquire) : invalid("a lock has one permit");
             case HoldRequest.Renew renew -> renew.kept().size() <= HoldRequest.CLAIMS_MAX ? renew(renew)
                     : invalid("a renewal has too many claims");
             // A client gives up its own claim, which needs no right.
             case HoldRequest.Release release -> table.knows(release, session.principal())
                     ? proposer.propose(new LockChange.OnHolds(release, session.principal(), 0, false)) : missing(List.of(release.ticket()));
             case HoldRequest.Watch watch -> watch(watch);
+            case HoldRequest.Look look -> look(look);
+            case HoldRequest.Expel expel -> {
+                guard.check(session.principal(), HoldKind.target(expel.name()), true);
+                guard.checkChange(session.principal(), HoldKind.target(expel.name()), new Operation.Drop());
+                yield proposer.propose(new LockChange.OnHolds(expel, session.principal(), 0, false));
+            }
+            case HoldRequest.Census _ -> invalid("a census needs no entry");
         };
+    }
+
+    /// A request that does not wait goes through the log, so its view is the latest.
+    private CompletableFuture<Response> look(HoldRequest.Look asked) {
+        guard.check(session.principal(), HoldKind.target(asked.name()), false);
+        if (asked.millis() > 0) {
+            return proposer.await(() -> table.hasNews(asked), Duration.ofMillis(asked.millis()))
+                    .thenApply(_ -> new Response(0, table.answer(table.viewOf(asked))));
+        }
+        return host.tokens().refusal(proposer).map(CompletableFuture::completedFuture)
+                .orElseGet(() -> proposer.propose(new LockChange.OnHolds(asked, session.principal(), 0, false)));
     }
 
     private static CompletableFuture<Response> invalid(String why) {
@@ -108,12 +133,12 @@ record HoldService(Delegation session, ReplicaAccessPolicy guard, Proposer propo
     }
 
     private CompletableFuture<Response> acquire(HoldRequest.Acquire asked) {
-        guard.check(session.principal(), LockRequest.target(asked.name()), true);
+        guard.check(session.principal(), HoldKind.target(asked.name()), true);
         Duration grace = grace();
         if (grace.isPositive() && (grace.compareTo(LockService.UNTOLD_GRACE_MAX) <= 0 || isGranted(asked))) {
             return proposer.await(() -> false, grace).thenApply(_ -> proposer.redirect());
         }
-        HoldRequest approved = new HoldRequest.Acquire(asked.client(), asked.ticket(), asked.name(), 1, termFor(asked), asked.waits());
+        HoldRequest approved = asked.withTerm(termFor(asked));
         return host.tokens().refusal(proposer).map(CompletableFuture::completedFuture).orElseGet(() -> renewBy(
                 new LockChange.OnHolds(approved, session.principal(), guard.quota(session.principal()).leases(), !grace.isPositive())));
     }

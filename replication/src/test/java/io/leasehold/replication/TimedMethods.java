@@ -18,10 +18,13 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Job;
 import io.leasehold.structures.JobWorker;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Participant;
 import io.leasehold.structures.QueueBuilder;
+import io.leasehold.structures.RemoteElection;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.RemoteQueue;
 import io.leasehold.structures.RemoteRateLimiter;
+import io.leasehold.structures.RemoteSemaphore;
 import io.leasehold.structures.RemoteWorkQueue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,6 +73,14 @@ final class TimedMethods {
     static final List<Row> OF_STRUCTURES = List.of(
             lock("tryLock(long,TimeUnit)", End.EITHER, (lock, time) -> lock.tryLock(time.toNanos(), NANOSECONDS)),
             lock("lockInterruptibly()", End.INTERRUPT, (lock, _) -> lockInterruptibly(lock)),
+            seat("RemoteSemaphore.acquire()", End.INTERRUPT, (semaphore, _) -> semaphore.acquire()),
+            seat("RemoteSemaphore.tryAcquire(Duration)", End.EITHER, RemoteSemaphore::tryAcquire),
+            seat("AsyncRemoteSemaphore.tryAcquire(Duration)", End.TIME, (semaphore, time) -> semaphore.async().tryAcquire(time).get()),
+            lead("awaitLeadership(Duration)", End.EITHER, Participant::awaitLeadership),
+            lead("awaitLeadership()", End.INTERRUPT, (participant, _) -> {
+                participant.awaitLeadership();
+                return true;
+            }),
             put("RemoteQueue.put(Object)", End.INTERRUPT, (queue, _) -> {
                 queue.put(4);
                 return true;
@@ -155,6 +166,31 @@ final class TimedMethods {
                 assertThat(hasNoEffect(outcome)).as("%s", outcome).isTrue();
                 takeAndFree(site.client.lockBuilder(site.name).timeout(HOUR).open());
                 takeAndFree(lock);
+            });
+        });
+    }
+
+    private static Row seat(String method, End end, Use<RemoteSemaphore> use) {
+        return new Row(method, end, site -> {
+            RemoteSemaphore semaphore = site.client.semaphore(site.name).permits(1).timeout(HOUR).open();
+            semaphore.acquire().close();
+            return new Trial(() -> use.of(semaphore, site.time), outcome -> {
+                assertThat(hasNoEffect(outcome)).as("%s", outcome).isTrue();
+                semaphore.acquire().close();
+            });
+        });
+    }
+
+    private static Row lead(String method, End end, Use<Participant> use) {
+        return new Row("Participant." + method, end, site -> {
+            RemoteElection<Integer> election = site.client.election(site.name, Codec.INT).timeout(HOUR).rejoinWhenLost().open();
+            Participant first = election.join(1);
+            Participant second = election.join(2);
+            return new Trial(() -> use.of(second, site.time), outcome -> {
+                assertThat(outcome).isNotEqualTo(true);
+                first.close();
+                second.awaitLeadership();
+                election.close();
             });
         });
     }

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NodeUnavailableException;
@@ -13,12 +14,16 @@ import io.leasehold.structures.internal.backup.BackupClient;
 import io.leasehold.structures.internal.backup.LockHolder;
 import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.lock.SharedHolds;
+import io.leasehold.structures.internal.client.lock.SharedType;
 import io.leasehold.structures.internal.client.machine.VolatileOpening;
 import io.leasehold.structures.internal.client.machine.VolatileStore;
 import io.leasehold.structures.internal.client.sorted.ObjectKind;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HandleSettings;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
+import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.protocol.work.Element;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -142,6 +147,20 @@ public final class Backups {
         return lock.replicas() > 0
                 ? LockHolder.ofReplicated(client.opener.replication(TimeLimit.DEFAULT).orElseThrow().client(), lock.name())
                 : LockHolder.ofUnreplicated(isOfCluster(lock) ? widestSession(client) : client.session(), lock.name());
+    }
+
+    /// How a semaphore or an election stands that [Leasehold#describe] has found; empty for any other structure.
+    public static Map<String, Long> claimsOf(Leasehold client, StructureInfo info) {
+        if (!(info.description.type() instanceof SharedType(HoldKind kind))) {
+            return Map.of();
+        }
+        HoldResponse.View view = new SharedHolds(client.opener, TimeLimit.DEFAULT).look(kind.keyOf(info.name()));
+        long all = (long) view.holders() + view.waiters();
+        if (kind == HoldKind.ELECTION) {
+            return ImmutableMap.of("size", all, "participants", all, "leaders", (long) view.holders(), "view", view.number());
+        }
+        return ImmutableMap.of("size", (long) view.holders(), "holders", (long) view.holders(), "waiters", (long) view.waiters(),
+                "permits", view.permits() == Integer.MAX_VALUE ? 0L : view.permits());
     }
 
     /// What a name in a catalogue stands for.

@@ -256,6 +256,16 @@ public final class Leasehold implements AutoCloseable {
         return new LockBuilder(this, name);
     }
 
+    /// Begins to open the [RemoteSemaphore] `name`.
+    public SemaphoreBuilder semaphore(String name) {
+        return new SemaphoreBuilder(this, name);
+    }
+
+    /// Begins to open the [RemoteElection] `name`, whose participants have values of this codec.
+    public <V> ElectionBuilder<V> election(String name, Codec<V> values) {
+        return new ElectionBuilder<>(this, name, values);
+    }
+
     /// The structures that the client may read, by name. It takes a few round trips for each. One whose node is down has the
     /// [type][StructureInfo#type] `unreachable`.
     ///
@@ -265,7 +275,8 @@ public final class Leasehold implements AutoCloseable {
                 .sorted(Comparator.comparing(StructureInfo::name).thenComparing(StructureInfo::kind)).toList();
     }
 
-    /// What `name` stands for. A map, queue or counter comes before memory of the same name, and that before a lock.
+    /// What `name` stands for. A map, queue or counter comes before memory of the same name, and that before a lock, an
+    /// election and a semaphore. With the prefix `election/` or `semaphore/` it finds one of those behind another structure.
     public Optional<StructureInfo> describe(String name) {
         return new Inventory(opener).describe(Objects.requireNonNull(name, "name")).map(StructureInfo::new);
     }
@@ -303,7 +314,7 @@ public final class Leasehold implements AutoCloseable {
         opener.destroy(StructureTypes.SORTED_MAP, name);
     }
 
-    /// Destroys the structure `name`, of any kind but a lock, or what is left of one that has lost a node.
+    /// Destroys the structure `name`, of any kind but a [lock][StructureInfo.Kind#LOCK], or what is left of one that has lost a node.
     ///
     /// A lock often has the name of the structure that it guards, and a repeated call must not take it from its holder. The nodes free an
     /// unused lock by themselves, and [RemoteLock#destroy] breaks a held one.

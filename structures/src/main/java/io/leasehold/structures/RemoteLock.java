@@ -4,29 +4,20 @@ import com.google.common.base.Preconditions;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Session;
-import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.holds.Hold;
-import io.leasehold.structures.internal.client.lock.ClusterLocks;
-import io.leasehold.structures.internal.client.lock.LockAcquisition;
+import io.leasehold.structures.internal.client.holds.Wish;
+import io.leasehold.structures.internal.client.lock.Contention;
 import io.leasehold.structures.internal.client.lock.LockType;
 import io.leasehold.structures.internal.client.lock.ThreadTurn;
-import io.leasehold.structures.internal.client.lock.VolatileAcquisition;
 import io.leasehold.structures.internal.client.type.Opener;
-import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Durations;
-import io.leasehold.structures.internal.retry.FailOver;
-import io.leasehold.structures.internal.retry.Stake;
 import io.leasehold.structures.internal.retry.TimeLimit;
-import io.leasehold.structures.internal.retry.TimedCalls;
 import java.lang.ref.Reference;
-import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -70,17 +61,12 @@ public final class RemoteLock implements Lock, RemoteStructure {
     private final Opener opener;
     private final String name;
     private final LongSupplier clock;
-    private final InstantSource wallClock;
-    private final TimeLimit outageLimit;
     private final boolean isShared;
     private final boolean endsWithThread;
     /// The threads of this handle wait here, so that one of them at most asks the node.
     private final ThreadTurn local = new ThreadTurn(this::noteAbandoned, this::isInUse);
-    private final TimedCalls calls;
+    private final Contention contention;
     private volatile @Nullable Hold hold;
-    private volatile @Nullable Contender contending;
-    /// Keeps what the session has learned of a durable cluster between acquisitions.
-    private volatile Optional<ClusterLocks> cluster = Optional.empty();
     private volatile boolean isClosed;
 
     /// Makes the handle that all users of a client share.
@@ -93,12 +79,9 @@ public final class RemoteLock implements Lock, RemoteStructure {
         this.opener = opener;
         this.name = name;
         clock = opener.pacing().clock();
-        this.wallClock = wallClock;
-        this.outageLimit = outageLimit;
         this.isShared = isShared;
         this.endsWithThread = endsWithThread;
-        calls = new TimedCalls("acquiring lock '" + name + "'", Threads.waiter("leasehold-lock-attempt"),
-                new FailOver(clock, outageLimit.length()), opener::graceNanos);
+        contention = new Contention(opener, Wish.ofLock(name), outageLimit, wallClock, this::requireOpen);
     }
 
     /// Returns a handle of the lock `name`, without asking the node. The first holder creates the lock.
@@ -168,92 +151,8 @@ public final class RemoteLock implements Lock, RemoteStructure {
     }
 
     private boolean await(long timeoutNanos, boolean isInterruptible) {
-        BooleanSupplier isCancelled = () -> isClosed || (isInterruptible && Thread.currentThread().isInterrupted());
-        requireOpen();
-        // Without a time or an interrupt to heed, only the handle's timeout ends the wait for a node.
-        TimedCalls.Call call = calls.begin(isInterruptible ? timeoutNanos : Long.MAX_VALUE, isCancelled);
-        Contender contender = new Contender(call, timeoutNanos);
-        contending = contender;
-        boolean isAcquired = false;
-        try {
-            do {
-                Optional<? extends Hold> begun = isInterruptible || opener.session().isDurable() ? contender.attemptOnWorker()
-                        : contender.unreplicated.attempt(contender.left(), () -> false);
-                if (begun.isPresent()) {
-                    isAcquired = true;
-                    contending = null;
-                    adopt(begun.get());
-                    // It may still be in line at a node that it has done without.
-                    contender.unreplicated.abandon();
-                    return true;
-                }
-            } while (contender.left().isPositive() && !isCancelled.getAsBoolean());
-        } catch (NodeUnavailableException e) {
-            if (!isCancelled.getAsBoolean() && !call.hasEndedInFailOver()) {
-                throw e;
-            }
-        } finally {
-            if (!isAcquired) {
-                contending = null;
-                contender.abandon();
-            }
-        }
-        requireOpen();
-        return false;
-    }
-
-    /// Makes the attempts of one call, one after the other.
-    private final class Contender {
-        private final long startNanos = clock.getAsLong();
-        private final TimedCalls.Call call;
-        private final long timeoutNanos;
-        private final VolatileAcquisition unreplicated =
-                new VolatileAcquisition(opener, name, outageLimit, wallClock, RemoteLock.this::requireOpen);
-        private boolean isFirst = true;
-        private volatile @Nullable LockAcquisition durable;
-        private volatile boolean isAbandoned;
-
-        Contender(TimedCalls.Call call, long timeoutNanos) {
-            this.call = call;
-            this.timeoutNanos = timeoutNanos;
-        }
-
-        Duration left() {
-            return Duration.ofNanos(Math.max(0, timeoutNanos - (clock.getAsLong() - startNanos)));
-        }
-
-        Optional<? extends Hold> attemptOnWorker() {
-            // A wait for a node then ends just before the caller leaves, and reports its cause.
-            Duration most = Duration.ofNanos(Math.max(0, call.leftNanos())).plusNanos(call.graceNanos() - 2 * TimedCalls.SLICE_NANOS);
-            return call.attempt(this::beginIfFree, () -> TimeLimit.cutTo(most, this::attempt), late -> late.ifPresent(Hold::end),
-                    Optional::empty);
-        }
-
-        private Optional<? extends Hold> attempt() {
-            if (durable == null) {
-                cluster = ClusterLocks.of(opener);
-                durable = cluster.map(locks -> new LockAcquisition(locks, name, outageLimit, opener,
-                        left -> unreplicated.attemptByLeases(left, Stake::isLeft))).orElse(null);
-            }
-            LockAcquisition replicated = durable;
-            if (isAbandoned) {
-                return Optional.empty();
-            }
-            return replicated != null ? replicated.attempt(left()) : unreplicated.attempt(left(), Stake::isLeft);
-        }
-
-        private @Nullable Begun<Optional<? extends Hold>> beginIfFree() {
-            boolean mayBegin = isFirst;
-            isFirst = false;
-            return mayBegin ? unreplicated.beginIfFree(call.graceNanos()) : null;
-        }
-
-        /// Gives up the place in line, and a hold that an attempt has begun or will begin. It waits only briefly for the node.
-        void abandon() {
-            isAbandoned = true;
-            unreplicated.abandon();
-            Optional.ofNullable(durable).ifPresent(LockAcquisition::abandon);
-        }
+        return contention.await(timeoutNanos, isInterruptible,
+                () -> isClosed || (isInterruptible && Thread.currentThread().isInterrupted()), this::adopt);
     }
 
     private void requireOpen() {
@@ -295,7 +194,7 @@ public final class RemoteLock implements Lock, RemoteStructure {
     /// Ends the hold and the waits, which the end of the session does not do if that outlives the client.
     void end() {
         isClosed = true;
-        Optional.ofNullable(contending).ifPresent(Contender::abandon);
+        contention.abandonAll();
         Hold current = hold;
         if (current != null) {
             current.lose();

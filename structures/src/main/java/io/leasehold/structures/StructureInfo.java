@@ -2,6 +2,7 @@ package io.leasehold.structures;
 
 import io.leasehold.structures.internal.admin.inventory.Inventory;
 import io.leasehold.structures.internal.client.arena.ArenaType;
+import io.leasehold.structures.internal.client.lock.SharedType;
 import io.leasehold.structures.internal.client.sorted.ObjectKind;
 import io.leasehold.structures.internal.client.type.Description;
 import java.time.Duration;
@@ -24,7 +25,7 @@ public final class StructureInfo {
         COUNTER,
         /// Named memory, or a [ReplicatedMemory].
         MEMORY,
-        /// A [RemoteLock].
+        /// A [RemoteLock], a [RemoteSemaphore] or a [RemoteElection], which exist only while clients use them.
         LOCK,
         /// A heap that the client cannot open as a structure: a program's own, one that is being created, or a part of a cluster's
         /// structure when the client is connected to that node alone.
@@ -53,6 +54,9 @@ public final class StructureInfo {
 
     /// What it is, as far as [Kind] can say: an arena is [Kind#MEMORY], and a kind of a later release is [Kind#OTHER].
     public Kind kind() {
+        if (description.type() instanceof SharedType) {
+            return Kind.LOCK;
+        }
         if (description.type() instanceof ObjectKind) {
             return Kind.OBJECT;
         }
@@ -61,7 +65,7 @@ public final class StructureInfo {
     }
 
     /// What it is: `map`, `queue`, `work-queue`, `counter`, `memory`, `lock`, `arena`, `object`, `sorted-map`, `cache`, `priority-queue`,
-    /// `graph`, `topic`, `rate-limiter`, `replicated-arena` or `other`. Later releases add more.
+    /// `graph`, `topic`, `rate-limiter`, `semaphore`, `election`, `replicated-arena` or `other`. Later releases add more.
     public String type() {
         return description.type().name();
     }

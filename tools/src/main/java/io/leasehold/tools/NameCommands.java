@@ -114,14 +114,20 @@ final class NameCommands {
     }
 
     @Command(name = "destroy", mixinStandardHelpOptions = true,
-            description = {"Destroys a structure with all that it holds.", "It takes a lock from its holder, and says who that is."})
+            description = {"Destroys a structure with all that it holds.", "It takes a lock from its holder, and says who that is.",
+                "It takes a semaphore from its holders, and an election from its leader."})
     static int destroy(@Mixin Client io, @Parameters(paramLabel = "NAME", description = "the name of the structure") String name)
             throws IOException, InterruptedException {
         return io.run(client -> {
             StructureInfo info = Client.require(client, name);
             Map<String, Object> fields = new LinkedHashMap<>(Map.of("destroyed", true));
-            if (info.kind() == Kind.LOCK) {
+            if (info.type().equals("lock")) {
                 noteHolder(io, client, info).ifPresent(holder -> fields.put("holder", holder));
+            } else if (info.kind() == Kind.LOCK) {
+                Map<String, Long> claims = Backups.claimsOf(client, info);
+                long holders = claims.getOrDefault("holders", claims.getOrDefault("leaders", 0L));
+                io.note(info + " is taken from " + (holders == 1 ? "1 holder" : holders + " holders") + "; those who wait stay");
+                fields.put("holders", holders);
             }
             client.destroy(info);
             io.printAfterChange(fields, 0);

@@ -92,6 +92,7 @@ public sealed interface LockChange {
     default int listedBytes() {
         return Long.BYTES * switch (this) {
             case OnHolds holds when holds.request instanceof HoldRequest.Renew renew -> 2 * renew.kept().size();
+            case OnHolds holds when holds.request instanceof HoldRequest.Acquire acquire -> acquire.value().length() / Long.BYTES;
             case ExpireClients expire -> 3 * expire.clients.size();
             case Revoke revoke -> 3 * revoke.claims.size();
             default -> 0;

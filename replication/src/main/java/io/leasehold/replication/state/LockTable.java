@@ -5,6 +5,7 @@ import com.google.common.collect.Multiset;
 import com.google.common.collect.Multisets;
 import com.google.common.collect.Streams;
 import io.leasehold.structures.internal.node.holds.Holds;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -56,6 +57,8 @@ public final class LockTable {
     private long lastToken;
     /// The last token of the earlier terms of the log. A restore may have undone later ones, so no hold begins with one up to this.
     private long staleToken;
+    /// Whether the views of elections have been numbered in this term of the log, since a restore may have undone later views.
+    private boolean areViewsFresh;
 
     /// A single hold.
     ///
@@ -102,6 +105,11 @@ public final class LockTable {
         @Override
         public void noteGrant(UUID client) {
             // The replica checks its watches after each entry.
+        }
+
+        @Override
+        public long viewFloor() {
+            return FencingTokens.at(now.timeMicros);
         }
     }
 
@@ -156,7 +164,20 @@ public final class LockTable {
 
     /// Whether the client has a claim, or means a revoked hold that still lasts.
     public synchronized boolean knows(HoldRequest.Release release, String principal) {
-        return hasClaims(release.client(), principal) || revokedHold(release, principal).isPresent();
+        return hasClaims(release.client(), principal) || holds.isExpelled(release, principal)
+                || revokedHold(release, principal).isPresent();
+    }
+
+    public synchronized boolean hasNews(HoldRequest.Look look) {
+        return holds.hasNews(look);
+    }
+
+    public synchronized HoldResponse.View viewOf(HoldRequest.Look look) {
+        return holds.viewOf(look);
+    }
+
+    public synchronized List<String> keysOf(HoldRequest.Census census) {
+        return holds.keysOf(census);
     }
 
     public synchronized List<Holds.Row> claimsOf(UUID client, String principal) {
@@ -202,7 +223,11 @@ public final class LockTable {
     }
 
     private synchronized List<String> heldNames() {
-        return Stream.concat(singles.keySet().stream(), holds.rows().filter(row -> row.token() != 0).map(Holds.Row::name)).toList();
+        return Stream.concat(singles.keySet().stream(), holds.rows().filter(LockTable::holdsLock).map(Holds.Row::name)).toList();
+    }
+
+    private static boolean holdsLock(Holds.Row row) {
+        return row.token() != 0 && HoldKind.of(row.name()) == HoldKind.LOCK;
     }
 
     /// An answer with the present hold of a lock.
@@ -237,6 +262,10 @@ public final class LockTable {
             takesClaims = true;
         }
         Step step = new Step(now, true);
+        if (!areViewsFresh) {
+            areViewsFresh = true;
+            holds.renumberAll(step);
+        }
         switch (change) {
             case LockChange.OnHolds asked -> {
                 return answer(switch (asked.request()) {
@@ -244,6 +273,9 @@ public final class LockTable {
                     case HoldRequest.Release release -> release(release, asked.principal(), now);
                     case HoldRequest.Renew renew -> holds.renew(renew, asked.principal(), step);
                     case HoldRequest.Watch watch -> grantsOf(watch, asked.principal());
+                    case HoldRequest.Look look -> holds.viewOf(look);
+                    case HoldRequest.Expel expel -> holds.expel(expel, step);
+                    case HoldRequest.Census _ -> new HoldResponse.Keys(List.of());
                 });
             }
             case LockChange.ExpireClients(List<LockChange.Overdue> clients) ->
@@ -298,8 +330,8 @@ public final class LockTable {
         Set<LockChange.Revoked> meant = claims.stream().collect(Collectors.toSet());
         List<Holds.Row> rows = claims.stream().map(LockChange.Revoked::client).distinct().flatMap(holds::claimsOf)
                 .filter(row -> meant.contains(new LockChange.Revoked(row.client(), row.ticket()))).toList();
-        Map<UUID, Integer> terms = holds.terms().stream().collect(Collectors.toMap(Holds.Term::client, Holds.Term::millis));
-        rows.stream().filter(row -> row.token() != 0).forEach(row -> add(new Row(row.name(), holderOf(row.client(), row.ticket()),
+        Map<UUID, Integer> terms = holds.terms().stream().collect(Collectors.toMap(Holds.Term::client, Holds.Term::millis, Math::max));
+        rows.stream().filter(LockTable::holdsLock).forEach(row -> add(new Row(row.name(), holderOf(row.client(), row.ticket()),
                 row.principal(), row.token(), Objects.requireNonNull(terms.get(row.client())), step.stamp())));
         holds.revoke(rows, step);
     }
@@ -326,6 +358,7 @@ public final class LockTable {
     synchronized void beginTerm() {
         staleToken = lastToken;
         areLinesOpen = false;
+        areViewsFresh = false;
     }
 
     private void openLines(ApplyContext now) {
@@ -371,6 +404,7 @@ public final class LockTable {
     }
 
     private NodeAnswer destroy(String name, long token, ApplyContext now) {
+        areViewsFresh &= token != LockChange.FLOOR_MARK;
         Optional<Holds.Row> meant = claimedHold(name).filter(row -> row.token() == token);
         meant.ifPresent(row -> holds.revoke(List.of(row), new Step(now, true)));
         return meant.isPresent() ? answer(name, true) : end(name, row -> row.token == token, now);
@@ -420,7 +454,7 @@ public final class LockTable {
     /// Adds the rest to the end of the snapshot, unless a member of 0.5.0 may have to load that.
     synchronized void encodeClaims(Encoder out) {
         if (takesClaims) {
-            out.bool(areLinesOpen).i64(staleToken).i32(longestTermMillis).i64(longestTermMicros)
+            out.bool(areLinesOpen).bool(areViewsFresh).i64(staleToken).i32(longestTermMillis).i64(longestTermMicros)
                     .list(turns.entrySet(), (each, turn) -> each.text(turn.getKey()).i64(turn.getValue()));
             holds.encode(out);
         }
@@ -430,6 +464,7 @@ public final class LockTable {
         if (in.hasMore()) {
             takesClaims = true;
             areLinesOpen = in.bool();
+            areViewsFresh = in.bool();
             staleToken = in.i64();
             longestTermMillis = in.i32();
             longestTermMicros = in.i64();

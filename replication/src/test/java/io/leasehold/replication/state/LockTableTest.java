@@ -2,6 +2,7 @@ package io.leasehold.replication.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -232,7 +233,9 @@ final class LockTableTest {
                 .endsWith("120A" + name);
         assertThat(new Request(0, 0, new Request.OnLocks(new LockRequest.Revise())).encode()).asHexString().endsWith("120C");
         HoldRequest acquire = new HoldRequest.Acquire(FIRST, 3, "a", 1, 4, true);
-        Map.of(acquire, "01" + client + three + name + "00000001" + "00000004" + "01",
+        Map.of(acquire, "01" + client + three + "00" + name + "00000001" + "00000004" + "01" + "00000000" + "00",
+                new HoldRequest.Look(HoldKind.ELECTION.keyOf("a"), 3, 4), "05" + "02" + name + three + "00000004",
+                new HoldRequest.Expel(HoldKind.SEMAPHORE.keyOf("a"), 3), "06" + "01" + name + three,
                 new HoldRequest.Release(FIRST, 3), "02" + client + three,
                 new HoldRequest.Renew(FIRST, 3, List.of(new HoldRequest.Kept(1, 3))), "03" + client + three + "00000001" + one + three,
                 new HoldRequest.Watch(FIRST, 3, 4), "04" + client + three + "00000004").forEach((request, hex) -> assertLogged(
@@ -255,9 +258,10 @@ final class LockTableTest {
         apply(new Entry.OnLocks(new LockChange.Reserve("a")));
         table().encodeClaims(out);
         String two = "0000000000000002";
-        assertThat(out.toBytes()).asHexString().isEqualTo("01" + "0000000000000000" + "00000004" + two + "00000001" + name + three
-                + one + "00000001" + client + "0000000170" + "00000004" + two
-                + "00000001" + client + three + name + "00000001" + one + "0010000000000002" + "0000000000000000");
+        assertThat(out.toBytes()).asHexString().isEqualTo("0101" + "0000000000000000" + "00000004" + two + "00000001" + name + three
+                + one + "0010000000000002" + "00000001" + client + "0000000170" + "00000004" + two
+                + "00000001" + "00" + client + three + "00" + name + one + "00000001" + "00000000" + "0010000000000002"
+                + "0000000000000000" + "0000000000000000");
     }
 
     private static void assertLogged(LockChange change, String hex) {

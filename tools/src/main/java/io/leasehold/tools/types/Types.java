@@ -48,6 +48,7 @@ public final class Types {
                     yield ImmutableMap.of("keys", counts.keys(), "granted", counts.granted(), "refused", counts.refused());
                 }
                 case "graph" -> Map.of("size", reader.graph(info.name(), Codec.raw(info.codecs().getLast())).open().edgeCount());
+                case "semaphore", "election" -> Backups.claimsOf(reader, info);
                 default -> of(info).map(structure -> structure.contents().size(reader, structure)).orElse(Map.of());
             };
         }

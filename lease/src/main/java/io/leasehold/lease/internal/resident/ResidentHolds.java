@@ -1,12 +1,14 @@
 package io.leasehold.lease.internal.resident;
 
+import io.leasehold.lease.AccessPolicy;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Decides who holds the locks of one *scope* of a volatile node: the node's own, or its cluster's. The node lets one thread at a time use
-/// it.
+/// Decides who holds the locks, semaphores and elections of one *scope* of a volatile node: the node's own, or its cluster's. The node
+/// lets one thread at a time use it.
 public interface ResidentHolds {
     /// What calls give as their allocation to reach a scope.
     long OWN = -1;
@@ -18,8 +20,11 @@ public interface ResidentHolds {
     /// Runs a request, which may hold anything. It does not throw.
     ///
     /// @param mayPark whether the response may come later
-    /// @return `null` if it has done nothing, because the caller's [right][Client#mayHold] is not known yet
+    /// @return `null` if it has done nothing, because the caller's [right][Client#may] is not known yet
     @Nullable CompletableFuture<byte[]> serve(ByteBuffer request, Client caller, boolean mayPark);
+
+    /// Whether a request is of a kind that makes and keeps no claim.
+    boolean isOfNobody(ByteBuffer request);
 
     /// Ends the claims of silent clients, and serves the lines that are no longer barred. Returns whether one still is.
     boolean advance();
@@ -51,6 +56,8 @@ public interface ResidentHolds {
         /// A monotonic clock that stands still while the node is paused.
         long listenedNanos();
 
+        long wallMicros();
+
         /// The term that the node grants in place of this one.
         int approve(int termMillis);
 
@@ -74,15 +81,21 @@ public interface ResidentHolds {
         boolean hasPeers();
     }
 
+    /// What a request does to a name.
+    enum Use { READ, HOLD, DESTROY }
+
     /// The session by which a client has called. It stays usable after the session's end.
     interface Client {
         String principal();
 
-        /// Whether the policy allows one acquisition; `null` if the control thread has to ask it first.
-        @Nullable Boolean mayHold(String name);
+        /// Whether the policy allows one request; `null` if the control thread has to ask it first.
+        @Nullable Boolean may(Use use, AccessPolicy.Target target);
+
+        /// Those that the policy lets it read; `null` as for [#may].
+        @Nullable Set<AccessPolicy.Target> readable(List<AccessPolicy.Target> targets);
 
         /// Whether the principal's credentials and rights still cover a claim. Only [#review] may ask.
-        boolean isEntitled(String name);
+        boolean isEntitled(AccessPolicy.Target target);
 
         /// How many claims the principal may have now.
         long claimsMax();

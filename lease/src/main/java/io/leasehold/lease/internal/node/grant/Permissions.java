@@ -121,7 +121,7 @@ public final class Permissions {
         }
     }
 
-    private boolean allowsDestroying(NodeSession session, Target target) {
+    public boolean allowsDestroying(NodeSession session, Target target) {
         try {
             return policy.allowsDestroying(session.principal, target);
         } catch (RuntimeException | Error e) {

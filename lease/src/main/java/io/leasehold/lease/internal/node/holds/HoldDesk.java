@@ -81,7 +81,7 @@ public final class HoldDesk {
         if (allocation == ResidentHolds.TERMS) {
             return CompletableFuture.completedFuture(share(request));
         }
-        if (allocation == ResidentHolds.OWN && !caller.hasUsedOwnLocks) {
+        if (allocation == ResidentHolds.OWN && !caller.hasUsedOwnLocks && !own.machine.isOfNobody(request)) {
             caller.hasUsedOwnLocks = true;
             newLockers.add(session);
         }

@@ -146,6 +146,11 @@ final class HoldScope implements ResidentHolds.Host {
     }
 
     @Override
+    public long wallMicros() {
+        return tokens.nodeMicros();
+    }
+
+    @Override
     public int approve(int termMillis) {
         return time.approve(termMillis, !isOfCluster);
     }

@@ -60,7 +60,7 @@ final class HoldTokens {
         }
     }
 
-    private long nodeMicros() {
+    long nodeMicros() {
         return ChronoUnit.MICROS.between(Instant.EPOCH, wallClock.instant());
     }
 }

@@ -14,6 +14,11 @@ final class NoHolds implements ResidentHolds {
     }
 
     @Override
+    public boolean isOfNobody(ByteBuffer request) {
+        return false;
+    }
+
+    @Override
     public boolean advance() {
         return false;
     }

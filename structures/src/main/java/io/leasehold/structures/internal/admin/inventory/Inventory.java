@@ -16,11 +16,14 @@ import io.leasehold.structures.internal.client.arena.ArenaType;
 import io.leasehold.structures.internal.client.async.Overlap;
 import io.leasehold.structures.internal.client.lock.ClusterLocks;
 import io.leasehold.structures.internal.client.lock.LockType;
+import io.leasehold.structures.internal.client.lock.SharedHolds;
+import io.leasehold.structures.internal.client.lock.SharedType;
 import io.leasehold.structures.internal.client.type.Description;
 import io.leasehold.structures.internal.client.type.HeapType;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.client.type.Replication;
 import io.leasehold.structures.internal.client.type.StructureType;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.replicated.protocol.Structure;
 import io.leasehold.structures.internal.retry.Retry;
@@ -72,7 +75,7 @@ public final class Inventory {
     public Stream<Found> list() {
         List<Found> replicated = opener.replication(TimeLimit.DEFAULT)
                 .map(catalogue -> catalogue.list().stream().map(one -> of(catalogue, one)).toList()).orElse(List.of());
-        return Streams.concat(replicated.stream(), replicatedLocks(), unreplicated()).filter(found -> !isOfCommands(found));
+        return Streams.concat(replicated.stream(), replicatedLocks(), unreplicated(), shared("")).filter(found -> !isOfCommands(found));
     }
 
     /// The locks by which commands take turns belong to no program.
@@ -131,7 +134,15 @@ public final class Inventory {
                         .filter(home -> expectsHeap || !home.look(now -> now.lacksHeap(name)).orElse(false))
                         .flatMap(home -> home.heap(name, 0)))
                 .or(() -> home(AccessPolicy.Kind.NAMED, name).memory(name, onMemory))
-                .or(() -> replicatedLock(name)).or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock, onMemory));
+                .or(() -> replicatedLock(name)).or(() -> home(AccessPolicy.Kind.NAMED, lock).memory(lock, onMemory))
+                .or(() -> expectsHeap && !name.isEmpty() ? shared(name).findFirst() : Optional.empty());
+    }
+
+    /// The semaphores and elections; see [SharedHolds#census].
+    private Stream<Found> shared(String only) {
+        return new SharedHolds(opener, TimeLimit.DEFAULT).census(only).stream().map(key -> new Found(
+                Description.of(new SharedType(HoldKind.of(key)), HoldKind.nameOf(key)),
+                ClusterLocks.of(opener).map(ClusterLocks::replicas).orElse(0), 1, 0));
     }
 
     /// Returns nothing if the name does not exist, or not any more.

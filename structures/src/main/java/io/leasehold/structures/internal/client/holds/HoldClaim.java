@@ -2,12 +2,13 @@ package io.leasehold.structures.internal.client.holds;
 
 import com.google.common.base.Preconditions;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rdma.internal.shared.Notice;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.time.Duration;
 import java.util.List;
@@ -21,15 +22,21 @@ import java.util.function.Supplier;
 /// Keeps a place in line through the attempts of one acquisition, and then the hold. Thread-safe, but one thread at a time makes attempts.
 ///
 /// It lasts for one term from the start of the last request that the arbiter has confirmed it by, on the client's own clock. Until an
-/// attempt has handed it out, it has nothing to lose, and only asks again.
+/// attempt has handed it out, it has nothing to lose, and only asks again. A claim that has [joined][#join] an election is
+/// different: its place can be lost, and it becomes a hold without an attempt.
 public final class HoldClaim implements Hold {
     /// A waiter looks for an interrupt so often.
     private static final long SLICE_NANOS = 250_000_000;
     /// An `unlock` does not wait for an unreachable arbiter through all of a long term.
     private static final long RELEASE_NANOS_MAX = 4_500_000_000L;
+    /// A participant asks again so soon after a failure.
+    private static final long RETRY_NANOS = 100_000_000;
 
     private final HoldClient client;
-    private final String name;
+    private final Wish wish;
+    /// Completes under the client's lock, with true when a participant begins to lead and with false if it ends before.
+    private final CompletableFuture<Boolean> leads = new CompletableFuture<>();
+    private final CompletableFuture<Void> over = new CompletableFuture<>();
     private final Notice lost = new Notice("leasehold-lock-lost");
     private final Semaphore news = new Semaphore(0);
     private final CountDownLatch released = new CountDownLatch(1);
@@ -44,12 +51,14 @@ public final class HoldClaim implements Hold {
     private long confirmedNanos;
     private long termNanos;
     private int confirmations;
+    private boolean hasJoined;
+    private boolean isFollowing;
 
     private enum State { UNKNOWN, CONFIRMED, HANDED_OUT, OVER }
 
-    HoldClaim(HoldClient client, String name) {
+    HoldClaim(HoldClient client, Wish wish) {
         this.client = client;
-        this.name = name;
+        this.wish = wish;
     }
 
     private <T> T locked(Supplier<T> step) {
@@ -84,13 +93,93 @@ public final class HoldClaim implements Hold {
         }
     }
 
+    /// Asks once for a place in an election, and returns whether it has one. Whoever gets no place has to [abandon][#abandon] the claim.
+    public boolean join(RetryDeadline deadline) {
+        Optional<HoldRequest.Acquire> request = locked(() -> requestIfUnknown(true));
+        if (request.isPresent()) {
+            boolean _ = ask(request.get(), deadline);
+        }
+        boolean isIn = locked(() -> {
+            if (state == State.CONFIRMED && remainingNanos() < termNanos * 2 / 3) {
+                state = State.UNKNOWN;
+            }
+            hasJoined = state == State.CONFIRMED;
+            return hasJoined;
+        });
+        if (isIn) {
+            advance();
+        }
+        return isIn;
+    }
+
+    /// Has [#advance] run in the background. The caller has the client's lock.
+    private void follow(long nanos) {
+        if (hasJoined && !isFollowing && state != State.OVER) {
+            isFollowing = true;
+            client.background.after(nanos, () -> client.background.start("leasehold-election", this::advance));
+        }
+    }
+
+    /// Makes a participant the leader if it has the grant, and asks how it stands if that is in doubt.
+    private void advance() {
+        try {
+            Optional<HoldRequest.Acquire> request = locked(() -> tryLead() ? Optional.empty() : requestIfUnknown(true));
+            if (request.isPresent()) {
+                boolean _ = ask(request.get(), client.deadline(locked(this::remainingNanos)));
+            }
+        } catch (AccessDeniedException | IllegalArgumentException | IllegalStateException _) {
+            boolean _ = locked(this::giveUp);
+        } catch (LeaseException _) {
+            // It tries again while its term lasts.
+        }
+        if (locked(this::settle)) {
+            client.watch();
+        }
+    }
+
+    /// Returns whether it is in line.
+    private boolean settle() {
+        isFollowing = false;
+        if (!tryLead() && state == State.UNKNOWN) {
+            follow(RETRY_NANOS);
+        }
+        return isInLine();
+    }
+
+    private boolean tryLead() {
+        long _ = checkTime();
+        if (tryHandOut()) {
+            leads.complete(true);
+        }
+        return state == State.HANDED_OUT;
+    }
+
+    /// Has `action`, which must not block, run when the claim has ended in any way.
+    public void whenOver(Runnable action) {
+        CompletableFuture<Void> _ = over.thenRun(action);
+    }
+
+    /// Whether a claim that has joined still has its place or its hold. Once this has returned false, it always does.
+    public boolean isPresent() {
+        return locked(() -> {
+            long _ = checkTime();
+            return state != State.OVER;
+        });
+    }
+
+    /// Completes with true when a claim that has joined becomes a hold, and with false if it ends before. No action on it may block.
+    public CompletableFuture<Boolean> whenLeading() {
+        return leads;
+    }
+
     private Optional<HoldRequest.Acquire> requestIfUnknown(boolean waits) {
         if (state != State.UNKNOWN) {
             return Optional.empty();
         }
-        Preconditions.checkArgument(LockRequest.isName(name), "the name of a lock must have 1 to %s bytes", LockRequest.NAME_BYTES_MAX);
+        HoldKind.check(wish.key());
         ticket = ticket != 0 ? ticket : client.enter(this);
-        return Optional.of(new HoldRequest.Acquire(client.id, ticket, name, 1, client.termMillis, waits));
+        return Optional.of(
+                new HoldRequest.Acquire(client.id, ticket, wish.key(), wish.permits(), client.termMillis, waits, wish.value(), hasJoined));
     }
 
     /// A hold whose grant has left too little of its term is confirmed once more first.
@@ -118,6 +207,9 @@ public final class HoldClaim implements Hold {
             throw CapacityException.of(deadline.what() + ": there are as many holders and waiters as there can be, or the principal has"
                     + " as many as its quota of leases; release some");
         }
+        if (response instanceof HoldResponse.Crowded) {
+            throw CapacityException.of(deadline.what() + ": it has its limit of " + HoldRequest.PARTICIPANTS_MAX + " participants");
+        }
         if (isClaimed && deadline.isOver() && locked(() -> remainingNanos() < termNanos * 2 / 3)) {
             throw deadline.unavailable("each response came too late to rely on", null);
         }
@@ -125,6 +217,13 @@ public final class HoldClaim implements Hold {
     }
 
     private boolean note(HoldResponse response, long sentNanos) {
+        if (hasJoined) {
+            long _ = checkTime();
+            if (!(response instanceof HoldResponse.Held || (response instanceof HoldResponse.Queued queued && queued.place() == place))) {
+                boolean _ = giveUp();
+                return false;
+            }
+        }
         if (state == State.OVER) {
             // The release may have overtaken the request.
             releaseSoon();
@@ -134,7 +233,8 @@ public final class HoldClaim implements Hold {
             case HoldResponse.Held held -> confirm(0, held.token(), held.termMillis(), sentNanos);
             case HoldResponse.Queued queued -> confirm(queued.place(), 0, queued.termMillis(), sentNanos);
             default -> {
-                Preconditions.checkState(response instanceof HoldResponse.Taken || response instanceof HoldResponse.Full, response);
+                Preconditions.checkState(response instanceof HoldResponse.Taken || response instanceof HoldResponse.Full
+                        || response instanceof HoldResponse.Crowded, response);
                 client.leave(ticket);
                 ticket = 0;
                 token = 0;
@@ -176,6 +276,7 @@ public final class HoldClaim implements Hold {
     /// Has the next attempt ask how the claim stands.
     void doubt() {
         state = State.UNKNOWN;
+        follow(RETRY_NANOS);
     }
 
     long heard() {
@@ -189,6 +290,9 @@ public final class HoldClaim implements Hold {
             if (grant.ticket() == ticket) {
                 if (grant.place() == place) {
                     token = grant.token();
+                    if (hasJoined && !tryLead()) {
+                        follow(0);
+                    }
                 } else {
                     // A repeated request has replaced the claim.
                     doubt();
@@ -200,7 +304,7 @@ public final class HoldClaim implements Hold {
 
     /// Draws the consequence if the term is over, and otherwise returns how long it lasts.
     long checkTime() {
-        long leftNanos = state == State.CONFIRMED || state == State.HANDED_OUT ? remainingNanos() : Long.MAX_VALUE;
+        long leftNanos = state == State.CONFIRMED || canBeLost() ? remainingNanos() : Long.MAX_VALUE;
         if (leftNanos <= 0) {
             lapse();
         }
@@ -216,19 +320,23 @@ public final class HoldClaim implements Hold {
         }
     }
 
+    private boolean canBeLost() {
+        return state == State.HANDED_OUT || (hasJoined && state != State.OVER);
+    }
+
     private void lapse() {
-        if (state == State.CONFIRMED) {
+        if (canBeLost()) {
+            boolean _ = giveUp();
+        } else if (state == State.CONFIRMED) {
             doubt();
             news.release();
-        } else if (state == State.HANDED_OUT) {
-            boolean _ = giveUp();
         }
     }
 
     /// Ends it with a release in the background, and returns whether the arbiter may have had it. The caller has the client's lock.
     boolean giveUp() {
         if (state != State.OVER) {
-            if (state == State.HANDED_OUT) {
+            if (canBeLost()) {
                 lost.give();
             }
             finish();
@@ -241,6 +349,8 @@ public final class HoldClaim implements Hold {
         state = State.OVER;
         client.leave(ticket);
         news.release();
+        leads.complete(false);
+        over.complete(null);
     }
 
     private void releaseSoon() {
@@ -304,7 +414,8 @@ public final class HoldClaim implements Hold {
     @Override
     public boolean end() {
         long leftNanos = locked(() -> {
-            if (!isInTime()) {
+            long _ = checkTime();
+            if (!canBeLost()) {
                 return 0L;
             }
             finish();

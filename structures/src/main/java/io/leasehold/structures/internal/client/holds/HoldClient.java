@@ -101,7 +101,11 @@ public final class HoldClient {
 
     /// Prepares a claim on the lock `name`, without a request.
     public HoldClaim claim(String name) {
-        return new HoldClaim(this, name);
+        return claim(Wish.ofLock(name));
+    }
+
+    public HoldClaim claim(Wish wish) {
+        return new HoldClaim(this, wish);
     }
 
     /// Runs a task that may wait for an arbiter.

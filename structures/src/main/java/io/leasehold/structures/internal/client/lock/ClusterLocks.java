@@ -10,8 +10,10 @@ import io.leasehold.structures.internal.client.cluster.Acquaintance;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.HealthProbe;
 import io.leasehold.structures.internal.client.earlier.durable.EarlierLocks;
+import io.leasehold.structures.internal.client.holds.Arbiter;
 import io.leasehold.structures.internal.client.holds.HoldClaim;
 import io.leasehold.structures.internal.client.holds.HoldClient;
+import io.leasehold.structures.internal.client.holds.Wish;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
@@ -81,8 +83,12 @@ public final class ClusterLocks implements EarlierLocks.Leader {
         return earlier;
     }
 
-    HoldClaim claim(String name, int termMillis) {
-        return holders.computeIfAbsent(termMillis, _ -> new HoldClient(arbiter, termMillis, pacing)).claim(name);
+    HoldClaim claim(Wish wish, int termMillis) {
+        return holders.computeIfAbsent(termMillis, _ -> new HoldClient(arbiter, termMillis, pacing)).claim(wish);
+    }
+
+    Arbiter arbiter() {
+        return arbiter;
     }
 
     /// See [LeaderArbiter#isWorthAsking].

@@ -3,12 +3,13 @@ package io.leasehold.structures.internal.client.lock;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.LockCells;
-import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.internal.client.earlier.leased.LeasedLock;
 import io.leasehold.structures.internal.client.holds.HoldClaim;
 import io.leasehold.structures.internal.client.holds.LockNode;
 import io.leasehold.structures.internal.client.holds.NodeHold;
+import io.leasehold.structures.internal.client.holds.Wish;
 import io.leasehold.structures.internal.client.type.Opener;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import java.time.Duration;
@@ -25,6 +26,7 @@ final class NodeAcquisition {
     private static final TimeLimit RESPONSE_LIMIT_MIN = TimeLimit.fixed(Duration.ofSeconds(1));
 
     private final Opener opener;
+    private final Wish wish;
     private final String name;
     private final TimeLimit outageLimit;
     private final InstantSource wallClock;
@@ -34,9 +36,10 @@ final class NodeAcquisition {
     /// Where [#beginIfFree] has just found the lock taken.
     private volatile @Nullable NodeArbiter takenAt;
 
-    NodeAcquisition(Opener opener, String name, TimeLimit outageLimit, InstantSource wallClock) {
+    NodeAcquisition(Opener opener, Wish wish, TimeLimit outageLimit, InstantSource wallClock) {
         this.opener = opener;
-        this.name = name;
+        this.wish = wish;
+        name = wish.key();
         this.outageLimit = outageLimit;
         this.wallClock = wallClock;
     }
@@ -50,7 +53,7 @@ final class NodeAcquisition {
         }
         Session presumed = LockNode.presumed(now);
         if (presumed == null || !hasMachine(presumed, true)) {
-            return attemptAt(session, lockNodeOf(now), timeout);
+            return attemptAt(session, lockNodeOf(opener, now, name), timeout);
         }
         Runnable check = LockNode.beginCheck(opener.session(), now, opener.pacing());
         Optional<NodeHold> begun = Optional.empty();
@@ -67,7 +70,7 @@ final class NodeAcquisition {
                 begun.ifPresent(NodeHold::lose);
             }
         }
-        return isConfirmed ? begun : attemptAt(session, lockNodeOf(now), timeout);
+        return isConfirmed ? begun : attemptAt(session, lockNodeOf(opener, now, name), timeout);
     }
 
     /// This is the one choice between the machine and the leases of earlier nodes. A client without a term takes leases anywhere.
@@ -77,6 +80,9 @@ final class NodeAcquisition {
 
     private Optional<NodeHold> attemptAt(Session session, Session part, Duration timeout) {
         if (!hasMachine(part, session.isOfCluster())) {
+            if (!wish.isOfLock()) {
+                throw tooOld(what(), part.nodes().getFirst());
+            }
             return leased().attempt(session, timeout);
         }
         NodeArbiter arbiter = NodeArbiter.of(opener, session, part, wallClock);
@@ -86,18 +92,23 @@ final class NodeAcquisition {
         return isKnownTaken ? Optional.empty() : attempt(arbiter, timeout, limit.start(opener.pacing(), what()));
     }
 
-    private Session lockNodeOf(Session cluster) {
+    static IllegalArgumentException tooOld(String what, int node) {
+        return new IllegalArgumentException(what + " needs nodes of 0.6.0 or later that run the resident engine, and node " + node
+                + " is none; upgrade it");
+    }
+
+    static Session lockNodeOf(Opener opener, Session cluster, String key) {
         Session part = LockNode.of(opener.session(), cluster, opener.pacing());
         if (part != null) {
             return part;
         }
         // The lookup asks all registrars, which may know that the node has left.
-        boolean _ = Opener.has(cluster, AccessPolicy.Kind.NAMED, ReservedNames.LOCK_PREFIX + name);
+        boolean _ = Opener.has(cluster, AccessPolicy.Kind.NAMED, HoldKind.target(key).name());
         return cluster.on(cluster.roster().lockNode());
     }
 
     private String what() {
-        return "acquiring lock '" + name + "'";
+        return wish.what();
     }
 
     private Optional<NodeHold> attempt(NodeArbiter arbiter, Duration timeout, RetryDeadline deadline) {
@@ -107,7 +118,7 @@ final class NodeAcquisition {
     }
 
     private synchronized @Nullable HoldClaim claimAt(NodeArbiter arbiter) {
-        return isAbandoned ? null : claims.computeIfAbsent(arbiter, _ -> arbiter.client.claim(name));
+        return isAbandoned ? null : claims.computeIfAbsent(arbiter, _ -> arbiter.client.claim(wish));
     }
 
     /// Returns false if the claim has been abandoned.
@@ -123,7 +134,7 @@ final class NodeAcquisition {
     Optional<NodeHold> beginIfFree(Session node, long timeoutNanos) {
         Session part = node.successor(Duration.ZERO);
         if (!hasMachine(part, false)) {
-            return leased().beginIfFree(part, timeoutNanos);
+            return wish.isOfLock() ? leased().beginIfFree(part, timeoutNanos) : Optional.empty();
         }
         NodeArbiter arbiter = NodeArbiter.of(opener, node, part, wallClock);
         Optional<NodeHold> begun =

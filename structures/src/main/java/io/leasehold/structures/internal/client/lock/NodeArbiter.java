@@ -99,6 +99,11 @@ final class NodeArbiter implements Arbiter {
         return hasSeenPeers;
     }
 
+    /// Whether it has the node's own names, although the client should turn to its cluster.
+    boolean isOutgrown(Opener opener) {
+        return hasSeenPeers && opener.joinsCluster() && !way.session.isOfCluster();
+    }
+
     /// See [io.leasehold.structures.internal.client.holds.NodeHold#whenAmongPeers].
     Runnable whenAmongPeers(Runnable action) {
         awaitingPeers.add(action);
@@ -122,7 +127,7 @@ final class NodeArbiter implements Arbiter {
         try {
             return askOnce(request instanceof HoldRequest.Acquire acquire ? withSharedTerm(acquire) : request, deadline);
         } catch (LeaseException e) {
-            if (request instanceof HoldRequest.Acquire) {
+            if (request instanceof HoldRequest.Acquire || request instanceof HoldRequest.OfNobody) {
                 // The acquisition tries again by itself, since it may have to turn to another node.
                 throw e instanceof NodeRestartedException ? NodeUnavailableException.of(String.valueOf(e.getMessage()), e) : e;
             }
@@ -147,8 +152,7 @@ final class NodeArbiter implements Arbiter {
             last = new Shared(termMillis, clock.getAsLong());
             shared = last;
         }
-        return new HoldRequest.Acquire(request.client(), request.ticket(), request.name(), request.permits(), last.termMillis,
-                request.waits());
+        return request.withTerm(last.termMillis);
     }
 
     /// A discarded node may go on renewing. The next renewal heeds what this learns, so that a silent registrar delays none.
@@ -196,7 +200,16 @@ final class NodeArbiter implements Arbiter {
 
     @Override
     public CompletableFuture<HoldResponse> watch(HoldRequest.Watch request) {
-        return caller().park(ResidentCaller.PARKING, encode(request), false, WATCH_SLACK.plusMillis(request.millis()), 0)
+        return park(request, request.millis());
+    }
+
+    @Override
+    public CompletableFuture<HoldResponse> look(HoldRequest.Look request) {
+        return park(request, request.millis());
+    }
+
+    private CompletableFuture<HoldResponse> park(HoldRequest request, int millis) {
+        return caller().park(ResidentCaller.PARKING, encode(request), false, WATCH_SLACK.plusMillis(millis), 0)
                 .thenApply(response -> decode(ByteBuffer.wrap(response)));
     }
 

@@ -7,6 +7,7 @@ import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.structures.internal.client.holds.Hold;
 import io.leasehold.structures.internal.client.holds.NodeHold;
+import io.leasehold.structures.internal.client.holds.Wish;
 import io.leasehold.structures.internal.client.type.Opener;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.Retry;
@@ -22,25 +23,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Makes one acquisition of an unreplicated lock, and decides which nodes have to grant it. One thread at a time makes attempts.
-public final class VolatileAcquisition {
+final class VolatileAcquisition {
     private final Opener opener;
-    private final String name;
+    private final Wish wish;
     private final TimeLimit outageLimit;
     private final InstantSource wallClock;
     private final Runnable requireOpen;
     private final NodeAcquisition atNode;
 
-    public VolatileAcquisition(Opener opener, String name, TimeLimit outageLimit, InstantSource wallClock, Runnable requireOpen) {
+    VolatileAcquisition(Opener opener, Wish wish, TimeLimit outageLimit, InstantSource wallClock, Runnable requireOpen) {
         this.opener = opener;
-        this.name = name;
+        this.wish = wish;
         this.outageLimit = outageLimit;
         this.wallClock = wallClock;
         this.requireOpen = requireOpen;
-        atNode = new NodeAcquisition(opener, name, outageLimit, wallClock);
+        atNode = new NodeAcquisition(opener, wish, outageLimit, wallClock);
     }
 
     /// Spares a free lock the worker, if one request to a connected node is all that it takes.
-    public @Nullable Begun<Optional<? extends Hold>> beginIfFree(long timeoutNanos) {
+    @Nullable Begun<Optional<? extends Hold>> beginIfFree(long timeoutNanos) {
         Session own = opener.peekSession();
         boolean mustBeAlone = opener.joinsCluster();
         if (own == null || own.isDurable() || own.isOfCluster() || !own.isReady(mustBeAlone)) {
@@ -64,7 +65,7 @@ public final class VolatileAcquisition {
     }
 
     /// Tries to begin a hold, for up to `timeout` and a short time at most.
-    public Optional<? extends Hold> attempt(Duration timeout, BooleanSupplier isCancelled) {
+    Optional<? extends Hold> attempt(Duration timeout, BooleanSupplier isCancelled) {
         Session own = opener.session();
         if (own.isOfCluster()) {
             return attemptInCluster(opener, own.roster().nodesWithOwnLocks(), timeout, isCancelled);
@@ -101,7 +102,7 @@ public final class VolatileAcquisition {
 
     private Hold lone(NodeHold begun) {
         return LoneHold.of(begun, () -> {
-            VolatileAcquisition later = new VolatileAcquisition(opener, name, outageLimit, wallClock, requireOpen);
+            VolatileAcquisition later = new VolatileAcquisition(opener, wish, outageLimit, wallClock, requireOpen);
             try {
                 return opener.cluster().flatMap(all -> later.attemptUnreplicated(all, Duration.ZERO, () -> !begun.isKept()));
             } finally {
@@ -149,19 +150,19 @@ public final class VolatileAcquisition {
         // Whatever was granted in doubt ends by itself, so the lock is not acquired.
         Retry.Policy policy = (failure, deadline) -> failure instanceof OutcomeUnknownException
                 || failure instanceof LeaseConflictException || Retry.AT_MOST_ONCE.retries(failure, deadline);
-        return new Retry("acquiring lock '" + name + "'", outageLimit, opener.pacing()).run(policy, () -> {
+        return new Retry(wish.what(), outageLimit, opener.pacing()).run(policy, () -> {
             requireOpen.run();
             return isCancelled.getAsBoolean() ? Optional.empty() : step.get();
         });
     }
 
     /// Makes an attempt at the lock that a client of 0.2.0 takes at a durable node.
-    public Optional<NodeHold> attemptByLeases(Duration timeout, BooleanSupplier isCancelled) {
+    Optional<NodeHold> attemptByLeases(Duration timeout, BooleanSupplier isCancelled) {
         return persistently(isCancelled, () -> atNode.leased().attempt(opener.session(), timeout));
     }
 
     /// See [NodeAcquisition#abandon].
-    public void abandon() {
+    void abandon() {
         atNode.abandon();
     }
 }

@@ -1,8 +1,11 @@
 package io.leasehold.structures.internal.node.holds;
 
+import com.google.common.base.Suppliers;
+import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.internal.parking.ParkedRequests;
 import io.leasehold.lease.internal.resident.ResidentHolds;
 import io.leasehold.structures.internal.protocol.holds.HoldCalls;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import io.leasehold.structures.internal.protocol.holds.HoldRequest;
 import io.leasehold.structures.internal.protocol.holds.HoldResponse;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -16,6 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// gives a grant. Not thread-safe.
 public final class VolatileHolds implements ResidentHolds {
     private static final int WATCH_MILLIS_MAX = 60_000;
+    /// An observer's right is checked with each request.
+    private static final int LOOK_MILLIS_MAX = 1000;
 
     private final Host host;
     private final Holds holds = new Holds();
@@ -36,6 +42,9 @@ public final class VolatileHolds implements ResidentHolds {
     /// When the term ends of each holder that has lost its right. It may not have heard of that, so its successor waits.
     private final Map<String, Long> fenced = new HashMap<>();
     private final Set<UUID> granted = new LinkedHashSet<>();
+    private final ParkedRequests<String, HoldRequest.Look, byte[]> looks = new ParkedRequests<>();
+    /// The elections whose views have changed.
+    private final Set<String> renumbered = new LinkedHashSet<>();
     private long clientMicros;
 
     private record Watcher(String principal, long after) {
@@ -69,6 +78,16 @@ public final class VolatileHolds implements ResidentHolds {
         public void noteGrant(UUID client) {
             granted.add(client);
         }
+
+        @Override
+        public long viewFloor() {
+            return host.wallMicros();
+        }
+
+        @Override
+        public void noteView(String name) {
+            renumbered.add(name);
+        }
     }
 
     public VolatileHolds(Host host) {
@@ -88,33 +107,58 @@ public final class VolatileHolds implements ResidentHolds {
         }
         clientMicros = asked.micros();
         return switch (asked.request()) {
-            case HoldRequest.Acquire request -> acquire(request, caller);
+            case HoldRequest.Acquire request -> !request.hasFittingPermits() || !host.isName(request.name())
+                    ? refusal(HoldCalls.MALFORMED, "the request is for no lock")
+                    : ifAllowed(caller, Use.HOLD, request.name(), () -> acquire(request, caller));
             case HoldRequest.Release request -> finish(holds.release(request, caller.principal(), change), caller);
             case HoldRequest.Renew request -> {
                 callers.computeIfPresent(request.client(), (_, last) -> last.principal().equals(caller.principal()) ? caller : last);
                 yield finish(holds.renew(request, caller.principal(), change), caller);
             }
             case HoldRequest.Watch request -> watch(request, caller.principal(), mayPark);
+            case HoldRequest.Look request -> ifAllowed(caller, Use.READ, request.name(), () -> look(request, mayPark));
+            case HoldRequest.Expel request ->
+                ifAllowed(caller, Use.DESTROY, request.name(), () -> finish(holds.expel(request, change), caller));
+            case HoldRequest.Census request -> census(request, caller);
         };
     }
 
-    private @Nullable CompletableFuture<byte[]> acquire(HoldRequest.Acquire request, Client caller) {
-        if (request.permits() != 1 || !host.isName(request.name())) {
-            return refusal(HoldCalls.MALFORMED, "the request is for no lock");
-        }
-        Boolean isAllowed = caller.mayHold(request.name());
+    @Override
+    public boolean isOfNobody(ByteBuffer request) {
+        return HoldCalls.Asked.isOfNobody(request);
+    }
+
+    private static @Nullable CompletableFuture<byte[]> ifAllowed(Client caller, Use use, String name,
+            Supplier<CompletableFuture<byte[]>> step) {
+        AccessPolicy.Target target = HoldKind.target(name);
+        Boolean isAllowed = caller.may(use, target);
         if (isAllowed == null) {
             return null;
         }
-        if (!isAllowed) {
-            return refusal(HoldCalls.DENIED,
-                    "the node's policy does not allow '" + caller.principal() + "' to write NAMED 'lock/" + request.name() + "'");
-        }
+        return isAllowed ? step.get() : refusal(HoldCalls.DENIED, "the node's policy does not allow '" + caller.principal() + "' to "
+                + (use == Use.READ ? "read" : use == Use.HOLD ? "write" : "destroy") + " NAMED '" + target.name() + "'");
+    }
+
+    private CompletableFuture<byte[]> look(HoldRequest.Look request, boolean mayPark) {
+        long _ = holds.nextView(change);
+        byte[] now = encode(holds.viewOf(request));
+        return !mayPark || request.millis() <= 0 || holds.hasNews(request) ? CompletableFuture.completedFuture(now) : looks.park(request,
+                List.of(request.name()), TimeUnit.MILLISECONDS.toNanos(Math.min(request.millis(), LOOK_MILLIS_MAX)), now);
+    }
+
+    private @Nullable CompletableFuture<byte[]> census(HoldRequest.Census request, Client caller) {
+        List<String> keys = holds.keysOf(request);
+        Set<AccessPolicy.Target> readable = caller.readable(keys.stream().map(HoldKind::target).toList());
+        return readable == null ? null : CompletableFuture.completedFuture(
+                encode(new HoldResponse.Keys(keys.stream().filter(key -> readable.contains(HoldKind.target(key))).toList())));
+    }
+
+    private CompletableFuture<byte[]> acquire(HoldRequest.Acquire request, Client caller) {
         if (!request.waits() && host.isInGrace() && holds.rowsOf(request.name()).findAny().isEmpty()) {
             return refusal(HoldCalls.UNDECIDED, "it waits for holders from before a restart or a discard");
         }
-        HoldResponse response = holds.acquire(new HoldRequest.Acquire(request.client(), request.ticket(), request.name(), 1,
-                host.approve(request.termMillis()), request.waits()), caller.principal(), caller.claimsMax(), change);
+        HoldResponse response =
+                holds.acquire(request.withTerm(host.approve(request.termMillis())), caller.principal(), caller.claimsMax(), change);
         if (response instanceof HoldResponse.Held || response instanceof HoldResponse.Queued) {
             callers.put(request.client(), caller);
         }
@@ -161,6 +205,11 @@ public final class VolatileHolds implements ResidentHolds {
             }
         }
         granted.clear();
+        for (String name : renumbered) {
+            Supplier<byte[]> view = Suppliers.memoize(() -> encode(holds.viewOf(new HoldRequest.Look(name, -1, 0))));
+            looks.under(name).forEach(parked -> parked.response().complete(view.get()));
+        }
+        renumbered.clear();
     }
 
     /// Follows a change that may concern any client.
@@ -190,10 +239,10 @@ public final class VolatileHolds implements ResidentHolds {
 
     @Override
     public void review() {
-        List<Holds.Row> rows = holds.rows().filter(row -> !callerOf(row).isEntitled(row.name())).toList();
+        List<Holds.Row> rows = holds.rows().filter(row -> !callerOf(row).isEntitled(HoldKind.target(row.name()))).toList();
         if (!rows.isEmpty()) {
-            Map<UUID, Long> ends = holds.terms().stream().collect(Collectors.toMap(Holds.Term::client, VolatileHolds::endOf));
-            rows.stream().filter(row -> row.token() != 0)
+            Map<UUID, Long> ends = holds.terms().stream().collect(Collectors.toMap(Holds.Term::client, VolatileHolds::endOf, Math::max));
+            rows.stream().filter(row -> row.token() != 0 && HoldKind.of(row.name()) == HoldKind.LOCK)
                     .forEach(row -> fenced.put(row.name(), Objects.requireNonNull(ends.get(row.client()))));
             holds.revoke(rows, change);
             settle();
@@ -227,7 +276,8 @@ public final class VolatileHolds implements ResidentHolds {
 
     @Override
     public Set<String> names() {
-        return holds.rows().map(Holds.Row::name).collect(Collectors.toCollection(LinkedHashSet::new));
+        return holds.rows().map(Holds.Row::name).filter(name -> HoldKind.of(name) == HoldKind.LOCK)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.protocol.holds;
 
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the calls by which a volatile node takes a [HoldRequest].
@@ -15,6 +16,7 @@ public final class HoldCalls {
     /// The node is waiting for holders that it cannot know, so it cannot tell a caller that does not wait whether the lock is free.
     public static final int UNDECIDED = 5;
     private static final int USUAL_BYTES = 96;
+    private static final int FIRST_OF_NOBODY = 5;
 
     private HoldCalls() {
     }
@@ -25,6 +27,11 @@ public final class HoldCalls {
     public record Asked(long micros, HoldRequest request) {
         public static Asked decode(Decoder in) {
             return new Asked(in.i64(), HoldRequest.decode(in));
+        }
+
+        /// Whether these bytes have the code of a [HoldRequest.OfNobody].
+        public static boolean isOfNobody(ByteBuffer bytes) {
+            return bytes.remaining() > Long.BYTES && bytes.get(bytes.position() + Long.BYTES) >= FIRST_OF_NOBODY;
         }
 
         public byte[] toBytes() {

@@ -3,7 +3,7 @@ package io.leasehold.structures.internal.protocol.holds;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
-import io.leasehold.structures.internal.replicated.protocol.LockRequest;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
 
@@ -13,19 +13,80 @@ import java.util.UUID;
 public sealed interface HoldRequest {
     /// The most claims of one arbiter.
     int CLAIMS_MAX = 1 << 16;
+    /// The most claims of one election.
+    int PARTICIPANTS_MAX = 1024;
+    int VALUE_BYTES_MAX = 1024;
+    /// Stands for the client in a request that concerns none.
+    UUID NOBODY = new UUID(0, 0);
 
     /// The client's random id, which is its secret.
     UUID client();
 
-    /// Makes a claim, or says how it stands. It also renews the client's term. The response is `Held`, `Queued`, `Taken` or `Full`.
+    /// Makes a claim, or says how it stands. It also renews the client's term. The response is `Held`, `Queued`, `Taken`, `Full` or
+    /// `Crowded`.
     ///
-    /// @param permits how many may hold the name at once, if nobody claims it yet
+    /// @param name a [key][HoldKind]
+    /// @param permits how many may hold the name at once, as far as this claim is concerned
     /// @param waits whether it joins the line if no permit is free
-    record Acquire(UUID client, long ticket, String name, int permits, int termMillis, boolean waits) implements HoldRequest {
+    /// @param value of a participant in an election, with one character for each byte
+    /// @param resumes whether it only asks about a claim, and makes none
+    record Acquire(UUID client, long ticket, String name, int permits, int termMillis, boolean waits, String value, boolean resumes)
+            implements HoldRequest {
         public Acquire {
-            Preconditions.checkArgument(LockRequest.isName(name), "the name of a lock must have 1 to %s bytes", LockRequest.NAME_BYTES_MAX);
+            HoldKind.check(name);
             Preconditions.checkArgument(ticket > 0 && permits > 0 && termMillis > 0, "the ticket, permits and term must be positive");
+            Preconditions.checkArgument(value.length() <= (HoldKind.of(name) == HoldKind.ELECTION ? VALUE_BYTES_MAX : 0),
+                    "the value is too long");
         }
+
+        public Acquire(UUID client, long ticket, String name, int permits, int termMillis, boolean waits) {
+            this(client, ticket, name, permits, termMillis, waits, "", false);
+        }
+
+        public Acquire withTerm(int millis) {
+            return new Acquire(client, ticket, name, permits, millis, waits, value, resumes);
+        }
+
+        /// Only a semaphore has several permits.
+        public boolean hasFittingPermits() {
+            return permits == 1 || HoldKind.of(name) == HoldKind.SEMAPHORE;
+        }
+    }
+
+    /// A request about semaphores and elections, which needs no claim.
+    sealed interface OfNobody extends HoldRequest {
+        @Override
+        default UUID client() {
+            return NOBODY;
+        }
+    }
+
+    /// Asks how a name stands. The response is a `View`.
+    ///
+    /// @param known the number of the view that the client has, or 0 if that is empty
+    /// @param millis how long to wait for another view; the response to a request that waits may be out of date
+    record Look(String name, long known, int millis) implements OfNobody {
+        public Look {
+            requireShared(name);
+        }
+    }
+
+    /// Takes a name from those of its holders whose tokens are at most `lastToken`. The response is an empty `Missing`.
+    record Expel(String name, long lastToken) implements OfNobody {
+        public Expel {
+            requireShared(name);
+        }
+    }
+
+    /// Asks which names have claims, and may be read. The response is `Keys`.
+    ///
+    /// @param only a name, with or without the prefix that it has for a policy; empty for all
+    record Census(String only) implements OfNobody {
+    }
+
+    private static void requireShared(String key) {
+        HoldKind.check(key);
+        Preconditions.checkArgument(HoldKind.of(key) != HoldKind.LOCK, "the request is not for locks");
     }
 
     /// Ends a claim. The response is `Missing`, with the ticket if the claim had ended before.
@@ -51,21 +112,28 @@ public sealed interface HoldRequest {
     static HoldRequest decode(Decoder in) {
         int code = in.u8();
         return switch (code) {
-            case 1 -> new Acquire(in.uuid(), in.i64(), in.text(), in.i32(), in.i32(), in.bool());
+            case 1 -> new Acquire(in.uuid(), in.i64(), HoldKind.decode(in), in.i32(), in.i32(), in.bool(),
+                    new String(in.bytes(), StandardCharsets.ISO_8859_1), in.bool());
             case 2 -> new Release(in.uuid(), in.i64());
             case 3 -> new Renew(in.uuid(), in.i64(), in.list(each -> new Kept(each.i64(), each.i64())));
             case 4 -> new Watch(in.uuid(), in.i64(), in.i32());
+            case 5 -> new Look(HoldKind.decode(in), in.i64(), in.i32());
+            case 6 -> new Expel(HoldKind.decode(in), in.i64());
+            case 7 -> new Census(in.text());
             default -> throw Decoder.unknown("request about holds", code);
         };
     }
 
     default Encoder encode(Encoder out) {
         return switch (this) {
-            case Acquire it ->
-                out.u8(1).uuid(it.client).i64(it.ticket).text(it.name).i32(it.permits).i32(it.termMillis).bool(it.waits);
+            case Acquire it -> HoldKind.encode(out.u8(1).uuid(it.client).i64(it.ticket), it.name).i32(it.permits).i32(it.termMillis)
+                    .bool(it.waits).bytes(it.value.getBytes(StandardCharsets.ISO_8859_1)).bool(it.resumes);
             case Release it -> out.u8(2).uuid(it.client).i64(it.ticket);
             case Renew it -> out.u8(3).uuid(it.client).i64(it.lastTicket).list(it.kept, (each, one) -> each.i64(one.ticket).i64(one.token));
             case Watch it -> out.u8(4).uuid(it.client).i64(it.after).i32(it.millis);
+            case Look it -> HoldKind.encode(out.u8(5), it.name).i64(it.known).i32(it.millis);
+            case Expel it -> HoldKind.encode(out.u8(6), it.name).i64(it.lastToken);
+            case Census it -> out.u8(7).text(it.only);
         };
     }
 }

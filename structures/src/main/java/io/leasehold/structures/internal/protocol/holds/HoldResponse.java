@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.protocol.holds;
 
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /// Responds to a [HoldRequest]. A term counts from when the client first sent the request.
@@ -22,6 +23,30 @@ public sealed interface HoldResponse {
 
     /// The arbiter or the principal has as many claims as it may.
     record Full() implements HoldResponse {
+    }
+
+    /// The election has as many participants as it may.
+    record Crowded() implements HoldResponse {
+    }
+
+    /// How a semaphore or an election stands.
+    ///
+    /// @param number of an election's view
+    /// @param holders without the expelled ones
+    /// @param expelled those that have lost their holds, and may not know it yet
+    /// @param permits the least count of any holder; [Integer#MAX_VALUE] without one
+    /// @param lastToken the greatest of any holder
+    /// @param values of an election's participants, the oldest first; none if the client has this view already
+    record View(long number, int holders, int expelled, int waiters, int permits, long lastToken, List<String> values)
+            implements HoldResponse {
+        /// See [HoldRequest.Look#known].
+        public long known() {
+            return holders + waiters == 0 ? 0 : number;
+        }
+    }
+
+    /// Some [keys][HoldKind].
+    record Keys(List<String> keys) implements HoldResponse {
     }
 
     /// Those of the request's claims that the arbiter does not have.
@@ -47,6 +72,10 @@ public sealed interface HoldResponse {
             case 4 -> new Full();
             case 5 -> new Missing(in.list(Decoder::i64));
             case 6 -> new Grants(in.list(each -> new Grant(each.i64(), each.i64(), each.i64(), each.i64())));
+            case 7 -> new Crowded();
+            case 8 -> new View(in.i64(), in.i32(), in.i32(), in.i32(), in.i32(), in.i64(),
+                    in.list(each -> new String(each.bytes(), StandardCharsets.ISO_8859_1)));
+            case 9 -> new Keys(in.list(HoldKind::decode));
             default -> throw Decoder.unknown("response about holds", code);
         };
     }
@@ -59,6 +88,10 @@ public sealed interface HoldResponse {
             case Full _ -> out.u8(4);
             case Missing it -> out.u8(5).list(it.tickets, Encoder::i64);
             case Grants it -> out.u8(6).list(it.grants, (each, one) -> each.i64(one.number).i64(one.ticket).i64(one.place).i64(one.token));
+            case Crowded _ -> out.u8(7);
+            case View it -> out.u8(8).i64(it.number).i32(it.holders).i32(it.expelled).i32(it.waiters).i32(it.permits).i64(it.lastToken)
+                    .list(it.values, (each, one) -> each.bytes(one.getBytes(StandardCharsets.ISO_8859_1)));
+            case Keys it -> out.u8(9).list(it.keys, HoldKind::encode);
         };
     }
 }

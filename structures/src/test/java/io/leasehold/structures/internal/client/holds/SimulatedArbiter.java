@@ -60,6 +60,7 @@ final class SimulatedArbiter implements Arbiter, HoldClient.Background, Holds.Co
             case HoldRequest.Release it -> holds.release(it, "", this);
             case HoldRequest.Renew it -> holds.renew(it, "", this);
             case HoldRequest.Watch it -> holds.grantsOf(it.client(), "", it.after());
+            case HoldRequest.OfNobody it -> throw new AssertionError(it);
         };
     }
 

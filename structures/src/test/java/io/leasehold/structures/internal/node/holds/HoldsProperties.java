@@ -114,13 +114,20 @@ final class HoldsProperties {
             terms.keySet().removeIf(client -> where(row -> row.client().equals(client)).isEmpty());
             for (String name : NAMES) {
                 List<Entry> all = where(row -> row.name().equals(name));
-                for (int i = 0; i < all.size() && i < all.get(i).permits && !driver.isBarred(name); i++) {
+                for (int i = 0; i < all.size() && !driver.isBarred(name); i++) {
                     if (all.get(i).token == 0) {
+                        if (!hasRoom(all.subList(0, i), all.get(i))) {
+                            break;
+                        }
                         all.get(i).token = tokens.merge(name, 1L, Long::sum);
                         told.add(all.get(i).request.client());
                     }
                 }
             }
+        }
+
+        boolean hasRoom(List<Entry> ahead, Entry next) {
+            return ahead.size() < next.permits && ahead.stream().allMatch(one -> one.token != 0 && ahead.size() < one.permits);
         }
 
         void noteRenewal(UUID client, int millis) {
@@ -135,8 +142,8 @@ final class HoldsProperties {
             assertThat(Decoder.read(response.encode(new Encoder()).toBytes(), HoldResponse::decode)).isEqualTo(response);
             if (find(request.client(), request.ticket()).isEmpty()) {
                 List<Entry> rivals = where(row -> row.name().equals(request.name()));
-                Entry fresh = new Entry(request, rivals.isEmpty() ? request.permits() : rivals.getFirst().permits);
-                boolean isFree = rivals.size() < fresh.permits && !driver.isBarred(request.name());
+                Entry fresh = new Entry(request, request.permits());
+                boolean isFree = hasRoom(rivals, fresh) && !driver.isBarred(request.name());
                 if ((!isFree && !request.waits()) || where(row -> row.principal().equals(principal)).size() == QUOTA) {
                     assertThat(response).isEqualTo(isFree || request.waits() ? new HoldResponse.Full() : new HoldResponse.Taken());
                     return;
