@@ -7,8 +7,12 @@ import com.google.common.base.Splitter;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.NodeSettings;
 import io.leasehold.rig.Child;
+import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Participant;
 import io.leasehold.structures.RemoteAtomicLong;
+import io.leasehold.structures.RemoteElection;
+import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
 import java.io.File;
@@ -41,10 +45,14 @@ final class EmbeddedInstancesTest {
                     .memberNode(NodeOptions.ofMemory(64 << 20), NodeSettings.DEFAULTS).connect()) {
                 client.member().orElseThrow().whenReady().join();
                 RemoteAtomicLong counter = client.counter("counter").timeout(LONG).open();
+                RemoteElection<String> election = client.election("instances", Codec.UTF_8).open();
+                Participant me = election.join(arguments[1]);
                 for (String line = IO.readln(); line != null; line = IO.readln()) {
                     IO.println(switch (line) {
                         case "count" -> counter.incrementAndGet();
                         case "leading member" -> leaderOfCatalogue(client);
+                        case "leads" -> me.isLeader();
+                        case "instances" -> String.join(",", election.participants());
                         default -> throw new IllegalArgumentException(line);
                     });
                 }
@@ -88,6 +96,27 @@ final class EmbeddedInstancesTest {
         all.get((leader + 1) % 3).dismiss();
         assertThat(all.get((leader + 1) % 3).process().exitValue()).isZero();
         assertThat(returned.ask("count")).isEqualTo("6");
+    }
+
+    private static Child awaitLeader(List<Child> candidates) {
+        Await.until(LONG, "one leads", () -> candidates.stream().anyMatch(instance -> instance.ask("leads").equals("true")));
+        List<Child> leaders = candidates.stream().filter(instance -> instance.ask("leads").equals("true")).toList();
+        assertThat(leaders).hasSize(1);
+        return leaders.getFirst();
+    }
+
+    @Test
+    void threeInstancesElectALeader_andAnotherWhenItIsKilled() throws IOException {
+        List<Child> all = startThree();
+        Child first = awaitLeader(all);
+        List<String> byAge = Splitter.on(',').splitToList(first.ask("instances"));
+        assertThat(byAge).containsExactlyInAnyOrderElementsOf(addresses).startsWith(addresses.get(all.indexOf(first)));
+
+        first.kill();
+
+        Child second = awaitLeader(all.stream().filter(Child::isAlive).toList());
+        assertThat(addresses.get(all.indexOf(second))).isEqualTo(byAge.get(1));
+        assertThat(second.ask("instances")).isEqualTo(String.join(",", byAge.subList(1, 3)));
     }
 
     @Test
