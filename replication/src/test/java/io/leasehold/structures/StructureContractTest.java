@@ -140,7 +140,8 @@ final class StructureContractTest {
     }
 
     static Stream<ContractRow> rowsWithCodecs() {
-        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map", "priority-queue", "topic", "graph"));
+        return rows().filter(row -> row.is("map", "cache", "queue", "work-queue", "sorted-map", "priority-queue", "topic", "graph",
+                "rate-limiter"));
     }
 
     static Stream<ContractRow> rowsWithUpdates() {

@@ -1,19 +1,21 @@
 package io.leasehold.structures;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.rdma.internal.shared.InternalApi;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.async.PermitWaits;
 import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.handle.Share;
+import io.leasehold.structures.internal.client.sorted.RateCounts;
 import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.object.RateLimiterType;
 import io.leasehold.structures.internal.object.RateOperation;
 import io.leasehold.structures.internal.object.RateOperation.Verb;
 import io.leasehold.structures.internal.object.Stamp;
-import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Durations;
@@ -21,7 +23,9 @@ import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
@@ -36,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// Asking for less than one permit, or for more than the rate has, throws [IllegalArgumentException].
 ///
 /// @param <K> the keys
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
 public final class RemoteRateLimiter<K> implements RemoteStructure {
     private final Share<MachineStore> store;
     private final ReplicatedObject<RateOperation, List<Long>> object;
@@ -142,6 +147,13 @@ public final class RemoteRateLimiter<K> implements RemoteStructure {
         waits = new PermitWaits(object.name(), client.opener.pacing().clock(), client.opener::graceNanos);
     }
 
+    /// The numbers of the unreplicated limiters at the client's node, and of the replicated ones in these groups.
+    /// @hidden
+    @InternalApi
+    public static Map<String, Counts> countsAtNode(Leasehold client, Set<Integer> groups) {
+        return Maps.transformValues(RateCounts.at(client.opener, groups), Counts::new);
+    }
+
     /// The name under which the limiter was opened.
     @Override
     public String name() {
@@ -214,7 +226,7 @@ public final class RemoteRateLimiter<K> implements RemoteStructure {
 
     /// Reads its numbers.
     public Counts counts() {
-        return new Counts(object.apply(new RateOperation(Stamp.NONE, Verb.COUNT, Edit.NOTHING, 1)));
+        return new Counts(object.apply(RateCounts.QUERY));
     }
 
     /// The view whose methods return at once.

@@ -6,8 +6,14 @@ import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteRateLimiter;
+import io.leasehold.testkit.Await;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,6 +23,23 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 @Timeout(120)
 final class RateCommandsTest {
+    @Test
+    void theMetersShowLimitersOfBothDrivers(@TempDir Path root) throws Exception {
+        try (TestCluster cluster = TestCluster.durable(root, 1).inProcesses().monitored().startAll();
+                HttpClient http = HttpClient.newHttpClient()) {
+            Leasehold client = cluster.connect();
+            client.priorityQueue("other", Codec.INT).unreplicated().open().insert(1, 1);
+            for (var builder : List.of(client.rateLimiter("plain", Codec.INT), client.rateLimiter("durable", Codec.INT).replicas(1))) {
+                RemoteRateLimiter<Integer> limiter = builder.rate(1, Duration.ofHours(1)).open();
+                assertThat(Stream.of(1, 1, 1).map(limiter::tryAcquire)).containsExactly(true, false, false);
+            }
+            HttpRequest request = HttpRequest.newBuilder(cluster.node(0).monitor().resolve("/metrics")).build();
+
+            Await.until(TestCluster.LONG, "the meters show the refusals", () -> http.sendAsync(request, BodyHandlers.ofLines()).join()
+                    .body().filter(line -> line.startsWith("leasehold_rate_limiter_refusals") && line.endsWith(" 2.0")).count() == 2);
+        }
+    }
+
     @Test
     void aLimiterIsConfigured_andKeepsItsCountsThroughDumpsOfBothDrivers(@TempDir Path root) {
         try (TestCluster cluster = TestCluster.durable(root, 1).startAll()) {

@@ -146,7 +146,7 @@ public final class MonitorServer implements NodeMonitor {
         replicaGauges.forEach((gauge, value) -> gauge.register(replicas.stream().<MultiGauge.Row<?>>map(
                 replica -> MultiGauge.Row.of(Tags.of("group", String.valueOf(replica.group())), value.applyAsLong(replica))).toList(),
                         true));
-        structures.show(view.caches().items(), view.workQueues().items());
+        structures.show(view.caches().items(), view.workQueues().items(), view.limiters().items());
         heapUse.register(view.heap().items().stream().collect(Collectors.groupingBy(
                         item -> Tags.of("purpose", item.purpose(), "principal", item.principal()),
                         Collectors.summingLong(HeapReport.Item::bytes)))

@@ -15,6 +15,7 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.structures.CacheStats;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.leasehold.structures.RemoteRateLimiter;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.leasehold.tools.types.SizedStructure;
 import java.time.Duration;
@@ -63,6 +64,7 @@ final class NodeView implements AutoCloseable {
     private final Supplier<Map<Integer, Members.Health>> healths;
     private final Supplier<Result<Map.Entry<String, CacheStats>>> caches;
     private final Supplier<Result<Map.Entry<String, RemoteWorkQueue.Counts>>> workQueues;
+    private final Supplier<Result<Map.Entry<String, RemoteRateLimiter.Counts>>> limiters;
     private final Supplier<Result<Members.Health>> health;
     private final ScheduledExecutorService sampler =
             Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("leasehold-monitor").factory());
@@ -100,6 +102,8 @@ final class NodeView implements AutoCloseable {
         caches = Suppliers.memoizeWithExpiration(() -> Result.of(() -> List.copyOf(CacheStats.atNode(client).entrySet())), FRESH);
         workQueues = Suppliers.memoizeWithExpiration(
                 () -> Result.of(() -> List.copyOf(RemoteWorkQueue.countsAtNode(client, ledGroups()).entrySet())), FRESH);
+        limiters = Suppliers.memoizeWithExpiration(
+                () -> Result.of(() -> List.copyOf(RemoteRateLimiter.countsAtNode(client, ledGroups()).entrySet())), FRESH);
         health = Suppliers.memoizeWithExpiration(() -> askHealth(node.number()), FRESH);
     }
 
@@ -195,6 +199,10 @@ final class NodeView implements AutoCloseable {
 
     Result<Map.Entry<String, RemoteWorkQueue.Counts>> workQueues() {
         return workQueues.get();
+    }
+
+    Result<Map.Entry<String, RemoteRateLimiter.Counts>> limiters() {
+        return limiters.get();
     }
 
     private Set<Integer> ledGroups() {

@@ -2,6 +2,7 @@ package io.leasehold.tools.monitor;
 
 import com.google.common.collect.ImmutableMap;
 import io.leasehold.structures.CacheStats;
+import io.leasehold.structures.RemoteRateLimiter;
 import io.leasehold.structures.RemoteWorkQueue;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -13,20 +14,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/// The meters of the caches and work queues at one node, which come and go with those. Not thread-safe.
+/// The meters of the caches, work queues and rate limiters at one node, which come and go with those. Not thread-safe.
 final class StructureMeters {
     private final MeterRegistry registry;
     private final int node;
     private final List<Meter> meters = new ArrayList<>();
     /// A meter refers to its object weakly.
     private Map<String, CacheStats> shown = Map.of();
+    private Map<String, RemoteRateLimiter.Counts> shownLimiters = Map.of();
 
     StructureMeters(MeterRegistry registry, int node) {
         this.registry = registry;
         this.node = node;
     }
 
-    void show(List<Map.Entry<String, CacheStats>> caches, List<Map.Entry<String, RemoteWorkQueue.Counts>> queues) {
+    void show(List<Map.Entry<String, CacheStats>> caches, List<Map.Entry<String, RemoteWorkQueue.Counts>> queues,
+            List<Map.Entry<String, RemoteRateLimiter.Counts>> limiters) {
         meters.forEach(registry::remove);
         meters.clear();
         shown = ImmutableMap.copyOf(caches);
@@ -44,6 +47,16 @@ final class StructureMeters {
                 jobs.inFlight(), "dead", jobs.deadLetters()).forEach((state, count) -> meters.add(
                         Gauge.builder("leasehold.work.queue.jobs", () -> count).description("the jobs in each state")
                                 .tags("node", String.valueOf(node), "queue", name, "state", state).register(registry))));
+        shownLimiters = ImmutableMap.copyOf(limiters);
+        shownLimiters.forEach((name, counts) -> {
+            Tags tags = Tags.of("node", String.valueOf(node), "limiter", name);
+            meters.add(Gauge.builder("leasehold.rate.limiter.keys", counts, RemoteRateLimiter.Counts::keys)
+                    .description("the keys that it remembers").tags(tags).register(registry));
+            meters.add(FunctionCounter.builder("leasehold.rate.limiter.grants", counts, RemoteRateLimiter.Counts::granted)
+                    .description("attempts that have got their permits").tags(tags).register(registry));
+            meters.add(FunctionCounter.builder("leasehold.rate.limiter.refusals", counts, RemoteRateLimiter.Counts::refused)
+                    .description("attempts that were over the rate").tags(tags).register(registry));
+        });
     }
 
     private void gauge(String name, String description, CacheStats stats, Tags tags, ToDoubleFunction<CacheStats> value) {

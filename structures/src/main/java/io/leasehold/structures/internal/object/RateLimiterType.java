@@ -177,7 +177,7 @@ public final class RateLimiterType implements Machine<RateLimiterType.State, Rat
 
     @Override
     public boolean isQuery(RateOperation operation) {
-        return operation.verb() == Verb.AVAILABLE || operation.verb() == Verb.COUNT;
+        return operation.isQuery();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.object;
 
 import com.google.common.base.Preconditions;
+import io.leasehold.structures.internal.protocol.call.MachineOperation;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
@@ -8,7 +9,7 @@ import java.util.List;
 
 /// Says what a rate limiter is asked: `stamp verb:u8 key:bytes permits:i32`, or only the [Stamp] for a tick.
 @SuppressWarnings("ArrayRecordComponent") // Keys are not copied, and no code compares operations.
-public record RateOperation(Stamp stamp, Verb verb, byte[] key, int permits) {
+public record RateOperation(Stamp stamp, Verb verb, byte[] key, int permits) implements MachineOperation {
     public static final int KEY_BYTES_MAX = 1 << 10;
     /// The code of each is its index here.
     private static final List<Verb> VERBS = List.of(Verb.ACQUIRE, Verb.ACQUIRE_KNOWN, Verb.RESET, Verb.AVAILABLE, Verb.COUNT);
@@ -53,7 +54,13 @@ public record RateOperation(Stamp stamp, Verb verb, byte[] key, int permits) {
         });
     }
 
-    byte[] encode() {
+    @Override
+    public boolean isQuery() {
+        return verb == Verb.AVAILABLE || verb == Verb.COUNT;
+    }
+
+    @Override
+    public byte[] encode() {
         return verb == Verb.TICK ? stamp.tick()
                 : new Encoder().i64(stamp.clock()).i64(stamp.micros()).u8(VERBS.indexOf(verb)).bytes(key).i32(permits).toBytes();
     }

@@ -7,6 +7,7 @@ import io.leasehold.structures.internal.format.machine.MachineSettings;
 import io.leasehold.structures.internal.object.RateOperation.Verb;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
+import io.leasehold.testsupport.Tier;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -103,7 +104,7 @@ final class RateLimiterTypeTest {
 
     @Test
     void manyKeysTakeMemoryInProportion_andGoInBoundedSteps_alikeAfterASnapshot() throws IOException {
-        int keys = 100_000;
+        int keys = Tier.of(100_000, 1_000_000);
         for (int key = 0; key < keys; key++) {
             List<Long> _ = run(0, Verb.ACQUIRE, key, 1);
         }
