@@ -210,8 +210,7 @@ public final class EverydayCommand implements Callable<Integer> {
             case AFTER_REST -> Duration.ofSeconds(restSeconds);
             default -> Duration.ofMillis(turnMillis);
         };
-        List<Trial> trials = subjects.stream().filter(running -> row.needsOnlyMap() || !running.subject().hasOnlyMap())
-                .filter(running -> row.group != EverydayRow.Group.IDIOMS || running.data().server().hasIdioms())
+        List<Trial> trials = subjects.stream().filter(running -> running.takesPartIn(row))
                 .map(running -> new Trial(running.subject().name(), cellOf(row), (_, sink) -> running.client()
                         .perform(new RunEveryday(running.data(), running.serverPids(), row, firstPuts, turn)).forEach(sink::add))).toList();
         // Earlier rows have compiled the operations of the light loads.

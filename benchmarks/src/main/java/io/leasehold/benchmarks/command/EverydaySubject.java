@@ -15,6 +15,7 @@ import io.leasehold.benchmarks.worker.Unconnected;
 import io.leasehold.benchmarks.worker.Worker;
 import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.EverydayData;
+import io.leasehold.benchmarks.workload.EverydayRow;
 import io.leasehold.rdma.EndpointAddress;
 import io.leasehold.rdma.Link;
 import io.leasehold.testsupport.Jvm;
@@ -49,6 +50,14 @@ record EverydaySubject(String name, @Nullable Link link, boolean hasOnlyMap, Bui
 
     /// A subject whose client has connected.
     record Running(EverydaySubject subject, EverydayData data, List<Long> serverPids, Worker client, long connectNanos) {
+        /// Another build may lack the kinds for coordination.
+        boolean takesPartIn(EverydayRow row) {
+            return switch (row.group) {
+                case IDIOMS -> data.server().hasIdioms();
+                case COORDINATION -> data.server().hasIdioms() && subject.build.equals(Build.OWN);
+                default -> row.needsOnlyMap() || !subject.hasOnlyMap;
+            };
+        }
     }
 
     /// What all subjects of a run share.

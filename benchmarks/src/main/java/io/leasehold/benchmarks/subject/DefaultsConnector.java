@@ -3,6 +3,7 @@ package io.leasehold.benchmarks.subject;
 import com.google.common.base.Suppliers;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.CoordinationStore;
 import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
@@ -104,6 +105,11 @@ public record DefaultsConnector(String nodes, Link link, @Nullable TlsFiles tls,
         @Override
         public IdiomStore idioms() {
             return new LeaseholdIdioms(client);
+        }
+
+        @Override
+        public CoordinationStore coordination() {
+            return new LeaseholdCoordination(client, () -> new Application(settings, all).client);
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.leasehold.benchmarks.subject;
 import com.google.common.collect.Lists;
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.CoordinationStore;
 import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
@@ -110,6 +111,11 @@ record JedisConnector(String host, int port, int awaitedReplicas, boolean isPool
         @Override
         public IdiomStore idioms() {
             return new JedisIdioms(this);
+        }
+
+        @Override
+        public CoordinationStore coordination() {
+            return new JedisCoordination(this);
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks.subject;
 
 import io.leasehold.benchmarks.workload.Client;
 import io.leasehold.benchmarks.workload.Connector;
+import io.leasehold.benchmarks.workload.CoordinationStore;
 import io.leasehold.benchmarks.workload.IdiomStore;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
@@ -50,6 +51,11 @@ record RedissonConnector(String address) implements Connector {
         @Override
         public IdiomStore idioms() {
             return new RedissonIdioms(client);
+        }
+
+        @Override
+        public CoordinationStore coordination() {
+            return new RedissonCoordination(client);
         }
 
         @Override

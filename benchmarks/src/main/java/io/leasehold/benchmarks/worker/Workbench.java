@@ -1,6 +1,8 @@
 package io.leasehold.benchmarks.worker;
 
+import com.google.common.collect.Iterables;
 import io.leasehold.benchmarks.workload.Client;
+import io.leasehold.benchmarks.workload.CoordinationStore;
 import io.leasehold.benchmarks.workload.Distribution;
 import io.leasehold.benchmarks.workload.MapStore;
 import io.leasehold.benchmarks.workload.QueueStore;
@@ -63,6 +65,7 @@ public final class Workbench implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        Iterables.filter(others.values(), CoordinationStore.class).forEach(CoordinationStore::close);
         for (Object kept : others.values()) {
             if (kept instanceof Client other) {
                 other.close();

@@ -22,6 +22,11 @@ public interface Client extends AutoCloseable {
         throw new UnsupportedOperationException("idioms are not measured with this client");
     }
 
+    /// As [#idioms].
+    default CoordinationStore coordination() {
+        throw new UnsupportedOperationException("coordination is not measured with this client");
+    }
+
     /// Adds 1 to the one counter, and returns its new value.
     default long increment() {
         throw new UnsupportedOperationException("counters are not measured with this client");

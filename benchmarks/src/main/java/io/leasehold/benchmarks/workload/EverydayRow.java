@@ -34,13 +34,19 @@ public enum EverydayRow {
     LOCK(Group.IDIOMS, "lock and unlock a new name", 1, 0.9, 0.9, 0),
     REFUSED_LOCK(Group.IDIOMS, "refused tryLock", 1, 0.9, 0.9, 0),
     HOT_LOCK(Group.IDIOMS, "one lock, 4 threads on 2 sessions", 4, 0, 0, 0),
+    PERMIT(Group.COORDINATION, "take and return a permit", 1, 0, 0, 0),
+    ELECTION(Group.COORDINATION, "join, lead and leave", 1, 0, 0, 0),
+    RATE_LIMIT(Group.COORDINATION, "ask a rate limiter", 1, 0, 0, 0),
+    MESSAGE(Group.COORDINATION, "one message to its subscriber", 1, 0, 0, 0),
+    PUBLISH(Group.COORDINATION, "100 messages to 1 subscriber", 1, 0.8, 0.8, 0),
+    PUBLISH_TO_TEN(Group.COORDINATION, "100 messages to 10 subscribers", 1, 0.8, 0.8, 0),
     /// It is the last, since its second consumer keeps waiting.
     PING_PONG(Group.SHAPES, "queue, ping-pong", 1, 0.8, 0.8, 0);
 
     /// Rows that have a geometric mean, with its targets.
     public enum Group {
         SMALL_ENTRIES("the rows", 2.5, 1.2, 0.7), PHASES("the phases", 0, 0, 0), SHAPES("the shapes", 2, 1.1, 0),
-        IDIOMS("the idioms", 0, 0, 0);
+        IDIOMS("the idioms", 0, 0, 0), COORDINATION("coordination", 0, 0, 0);
 
         public final String label;
         public final Targets targets;
@@ -85,6 +91,6 @@ public enum EverydayRow {
 
     /// Whether one map of small entries is all that it uses.
     public boolean needsOnlyMap() {
-        return group != Group.SHAPES && group != Group.IDIOMS && this != HOT_KEY && this != QUEUE;
+        return (group == Group.SMALL_ENTRIES || group == Group.PHASES) && this != HOT_KEY && this != QUEUE;
     }
 }

@@ -1,0 +1,51 @@
+package io.leasehold.benchmarks.worker;
+
+import com.google.common.base.Preconditions;
+import io.leasehold.benchmarks.worker.EverydaySteps.Step;
+import io.leasehold.benchmarks.workload.CoordinationStore;
+import io.leasehold.benchmarks.workload.EverydayRow;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Makes the steps of the rows of coordination.
+record CoordinationSteps(Workbench workbench, CoordinationStore store, byte[] message) {
+    private static final int BURST = 100;
+    private static final int DELIVERY_SECONDS = 30;
+
+    Step stepOf(EverydayRow row) throws Exception {
+        return switch (row) {
+            case PERMIT -> store::usePermit;
+            case ELECTION -> store::leadBriefly;
+            case RATE_LIMIT -> () -> Preconditions.checkState(store.admit(ThreadLocalRandom.current().nextInt(CoordinationStore.KEYS)),
+                    "the limiter has refused a key below its rate");
+            case MESSAGE -> published(row.name(), 1, 1);
+            case PUBLISH -> published(row.name(), 1, BURST);
+            case PUBLISH_TO_TEN -> published(row.name(), 10, BURST);
+            default -> throw new IllegalArgumentException(row + " is no row of coordination");
+        };
+    }
+
+    /// The step publishes messages one after the other, and waits until each subscriber has them all.
+    private Step published(String topic, int subscribers, int messages) throws Exception {
+        Semaphore served = workbench.keep(topic, () -> {
+            Semaphore done = new Semaphore(0);
+            for (int i = 0; i < subscribers; i++) {
+                AtomicLong received = new AtomicLong();
+                store.subscribe(topic, () -> {
+                    if (received.incrementAndGet() % messages == 0) {
+                        done.release();
+                    }
+                });
+            }
+            return done;
+        });
+        return () -> {
+            for (int i = 0; i < messages; i++) {
+                store.publish(topic, message);
+            }
+            Preconditions.checkState(served.tryAcquire(subscribers, DELIVERY_SECONDS, TimeUnit.SECONDS), "a message has not arrived");
+        };
+    }
+}
