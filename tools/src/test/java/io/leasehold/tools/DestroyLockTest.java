@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Participant;
+import io.leasehold.structures.Permit;
+import io.leasehold.structures.RemoteElection;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.tools.WatchMainTest.Printed;
 import java.nio.file.Path;
@@ -47,6 +52,32 @@ final class DestroyLockTest {
             assertThat(printed.code()).isZero();
             assertThat(lost).succeedsWithin(TestCluster.LONG);
             assertThat(other).isNotDone();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster", "durable"})
+    void semaphoresAndElectionsAreShown_leftOutOfDumps_andTakenFromTheirHolders(String kind) throws InterruptedException {
+        try (TestCluster cluster = cluster(kind).startAll()) {
+            Shell shell = new Shell(String.join(",", cluster.addresses()));
+            Leasehold client = cluster.connect();
+            Permit permit = client.semaphore("exports").permits(3).open().acquire();
+            RemoteElection<String> workers = client.election("workers", Codec.UTF_8).open();
+            Participant first = workers.join("a");
+            Participant second = workers.join("b");
+            String dump = root.resolve("all.dump").toString();
+
+            assertThat(shell.run("ls").out()).containsPattern("exports +semaphore .* 1").containsPattern("workers +election .* 2");
+            assertThat(shell.run("info", "--json", "exports").out()).contains("\"holders\":1,\"waiters\":0,\"permits\":3");
+            assertThat(shell.run("info", "workers").out()).contains("kind: election", "participants: 2");
+            assertThat(shell.run("dump", dump).code()).isZero();
+            assertThat(shell.run("restore", dump).code()).isZero();
+            assertThat(shell.run("destroy", "--json", "exports").out().strip()).isEqualTo("{\"destroyed\":true,\"holders\":1}");
+            assertThat(shell.run("destroy", "workers").code()).isZero();
+
+            assertThat(permit.whenLost()).succeedsWithin(TestCluster.LONG);
+            second.awaitLeadership();
+            assertThat(first.isActive()).isFalse();
         }
     }
 

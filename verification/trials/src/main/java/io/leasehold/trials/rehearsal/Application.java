@@ -49,7 +49,7 @@ final class Application {
             RandomGenerator random = new SplittableRandom(structure.seed());
             // The torture follows a single group.
             boolean mayHavePartitions = structure.replicas() > 0 ? !plan.deployment().hasDisks() : plan.deployment().nodes() > 1;
-            Duration timeout = structure.kind() == Kind.LOCK ? RehearsedStructure.PATIENT : Plan.pick(timeouts, random);
+            Duration timeout = structure.kind().isHeld() ? RehearsedStructure.PATIENT : Plan.pick(timeouts, random);
             // In a cluster it may have to destroy what is left, which the application's policy does not allow.
             boolean mayRecreate = !plan.deployment().isSecured() || plan.deployment().nodes() == 1;
             return structure.kind().create(

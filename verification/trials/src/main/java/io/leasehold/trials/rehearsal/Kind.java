@@ -5,7 +5,7 @@ import java.util.List;
 
 /// The kinds of structure that a seed draws from.
 enum Kind {
-    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, RATE_LIMITER, ARENA, TOPIC,
+    MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, SEMAPHORE, ELECTION, RATE_LIMITER, ARENA, TOPIC,
     SORTED_MAP, PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, REPLICATED_ARENA;
 
     boolean needsReplicas() {
@@ -15,6 +15,11 @@ enum Kind {
     /// Whether 0.5.0 lacks it.
     boolean isLater() {
         return !needsReplicas() && !List.of(MAP, CACHE, QUEUE, WORK_QUEUE, COUNTER, LOCK, ARENA).contains(this);
+    }
+
+    /// Whether it consists of its clients' claims, and is replicated on all members of a durable cluster.
+    boolean isHeld() {
+        return this == LOCK || this == SEMAPHORE || this == ELECTION;
     }
 
     boolean mayHaveReplicas() {
@@ -31,6 +36,8 @@ enum Kind {
             case TOPIC -> new RehearsedTopic(setting);
             case RATE_LIMITER -> new RehearsedRate(setting);
             case LOCK -> new RehearsedLock(setting);
+            case SEMAPHORE -> new RehearsedSemaphore(setting);
+            case ELECTION -> new RehearsedElection(setting);
             case PRIORITY_QUEUE, GRAPH, OBJECT, MEMORY, ARENA, REPLICATED_ARENA -> new RehearsedCells(setting, this);
         };
     }

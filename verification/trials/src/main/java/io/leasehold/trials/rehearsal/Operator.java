@@ -326,7 +326,7 @@ final class Operator implements Environment {
     }
 
     private void destroy(RehearsedStructure<?> subject) {
-        if (!(subject instanceof RehearsedLock)) {
+        if (!(subject instanceof RehearsedLock || subject instanceof RehearsedSemaphore || subject instanceof RehearsedElection)) {
             Upheaval destruction = upheavals.begin("a destroy", null, subject::equals);
             if (site.run("destroy", subject.name) == 0) {
                 destruction.complete();

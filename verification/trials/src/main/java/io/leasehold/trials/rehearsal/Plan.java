@@ -156,9 +156,9 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
 
     private static Structure drawStructure(Kind kind, int number, Deployment deployment, RandomGenerator random) {
         boolean isReplicated = deployment.isDurable && kind.mayHaveReplicas()
-                && (kind.needsReplicas() || kind == Kind.LOCK || random.nextInt(4) > 0);
+                && (kind.needsReplicas() || kind.isHeld() || random.nextInt(4) > 0);
         int most = Math.min(3, deployment.nodes);
-        int replicas = deployment.hasDisks || kind == Kind.LOCK || random.nextBoolean() ? most : random.nextInt(1, most + 1);
+        int replicas = deployment.hasDisks || kind.isHeld() || random.nextBoolean() ? most : random.nextInt(1, most + 1);
         long seed = random.nextLong();
         // A policy gives names like the library's only to an administrator.
         String prefix = seed % 8 != 0 ? "" : deployment.isSecured ? "\u00fc b@" : "leasehold/";

@@ -4,6 +4,7 @@ import io.leasehold.structures.internal.client.arena.ArenaType;
 import io.leasehold.structures.internal.client.bytes.MemoryType;
 import io.leasehold.structures.internal.client.counter.CounterType;
 import io.leasehold.structures.internal.client.lock.LockType;
+import io.leasehold.structures.internal.client.lock.SharedType;
 import io.leasehold.structures.internal.client.machine.MachineKind;
 import io.leasehold.structures.internal.client.map.CacheType;
 import io.leasehold.structures.internal.client.map.MapType;
@@ -11,6 +12,7 @@ import io.leasehold.structures.internal.client.queue.QueueType;
 import io.leasehold.structures.internal.client.sorted.ObjectKind;
 import io.leasehold.structures.internal.client.type.StructureType;
 import io.leasehold.structures.internal.client.work.WorkQueueType;
+import io.leasehold.structures.internal.protocol.holds.HoldKind;
 import java.util.List;
 
 /// Lists the kinds of structure that a client knows.
@@ -20,7 +22,8 @@ public final class StructureTypes {
     /// A structure is of the first kind that recognises it, so a cache comes before a map, and the two most general last.
     public static final List<StructureType> ALL = List.of(CacheType.TYPE, MapType.TYPE, QueueType.TYPE, CounterType.TYPE,
             LockType.TYPE, ArenaType.TYPE, WorkQueueType.TYPE, SORTED_MAP, ObjectKind.PRIORITY_QUEUE, ObjectKind.GRAPH, ObjectKind.ARENA,
-            ObjectKind.TOPIC, ObjectKind.RATE_LIMITER, OBJECT, MemoryType.TYPE);
+            ObjectKind.TOPIC, ObjectKind.RATE_LIMITER, new SharedType(HoldKind.SEMAPHORE), new SharedType(HoldKind.ELECTION),
+            OBJECT, MemoryType.TYPE);
 
     private StructureTypes() {
     }
