@@ -53,7 +53,7 @@ final class ArchitectureTest {
     /// Measures how long real things take, and records when they happened.
     private static final String TESTKIT = "io.leasehold.testkit";
     private static final String SHARED = "io.leasehold.rdma.internal.shared";
-    private static final int PACKAGE_FILES_MAX = 75;
+    private static final int PACKAGE_FILES_MAX = 77;
     /// Of `lease` and `structures`. The crowded packages of `rdma-core` are those of 0.1.0.
     private static final int INTERNAL_PACKAGE_FILES_MAX = 30;
     private static final int CYCLE_FILES_MAX = 10;

@@ -9,9 +9,9 @@ import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.names.Roster;
+import io.leasehold.lease.internal.node.call.CallPermit;
 import io.leasehold.lease.internal.node.call.CallTargets;
 import io.leasehold.lease.internal.node.call.EngineAuthoriser;
-import io.leasehold.lease.internal.node.call.Permit;
 import io.leasehold.lease.internal.node.grant.NodeLease;
 import io.leasehold.lease.internal.node.grant.NodeSession;
 import io.leasehold.lease.internal.node.grant.Permissions;
@@ -235,7 +235,7 @@ public final class MemoryDesk implements EngineAuthoriser.Heaps {
     // ---- what a call may use
 
     @Override
-    public Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException {
+    public CallPermit permitCalls(NodeSession session, long allocation, int access) throws RefusedException {
         NodeHeap heap = heaps.get(allocation);
         Allocation space = heap != null ? heap.root() : namedById.get(allocation);
         if (space == null) {

@@ -238,7 +238,7 @@ final class CallDispatcher {
                 }
                 work = response == null ? null : CompletableFuture.completedFuture(response);
             } else {
-                Permit permit = permits.find(call.scope);
+                CallPermit permit = permits.find(call.scope);
                 work = permit == null ? null
                         : Objects.requireNonNull(call.provider.serve(permit.admit(payload, delegation)), "the provider returned no future");
             }

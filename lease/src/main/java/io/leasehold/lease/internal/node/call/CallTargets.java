@@ -42,11 +42,11 @@ public final class CallTargets {
     /// A permit for an allocation on which the policy allows the call.
     ///
     /// @param spaces a live view of what the allocation consists of
-    public Permit permit(String principal, List<Allocation> spaces) {
+    public CallPermit permit(String principal, List<Allocation> spaces) {
         Allocation.Use use = spaces.getFirst().use();
         Target target = targets.computeIfAbsent(use.allocation(), id -> new Target(new TargetMemory(id, memory), spaces));
         target.publish();
-        return new Permit(principal, use.target(), target.memory);
+        return new CallPermit(principal, use.target(), target.memory);
     }
 
     /// Publishes the chunks that a heap has now. The node must do that before it tells a client of a new one.

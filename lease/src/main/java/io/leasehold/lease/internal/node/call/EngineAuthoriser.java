@@ -74,7 +74,7 @@ public final class EngineAuthoriser {
         void countCallingWriter(NodeHeap heap, boolean hasBegun);
 
         /// Checks the target of a provider's call, and asks the policy for the rights `access`.
-        Permit permitCalls(NodeSession session, long allocation, int access) throws RefusedException;
+        CallPermit permitCalls(NodeSession session, long allocation, int access) throws RefusedException;
     }
 
     private record Engine(EngineHeapLock residence, ResidentMemory memory, Resident resident, EngineChores chores, Charge charge,

@@ -62,7 +62,7 @@ final class SessionPermits implements Entrance {
     record Scope(long allocation, int access) {
     }
 
-    private record Consent(Permit permit, long askedNanos) {
+    private record Consent(CallPermit permit, long askedNanos) {
     }
 
     SessionPermits(NodeSession session, EngineAuthoriser authoriser, Executor controlThread, Duration term, LongSupplier clock) {
@@ -84,7 +84,7 @@ final class SessionPermits implements Entrance {
     }
 
     /// The permit for a provider's call; `null` if the policy has to be [asked][#ask] first.
-    @Nullable Permit find(Scope scope) {
+    @Nullable CallPermit find(Scope scope) {
         Consent consent = forProviders.get(scope);
         return consent != null && clock.getAsLong() - consent.askedNanos < termNanos ? consent.permit : null;
     }
@@ -109,7 +109,7 @@ final class SessionPermits implements Entrance {
         });
     }
 
-    private void keep(Scope scope, Permit permit) {
+    private void keep(Scope scope, CallPermit permit) {
         if (forProviders.size() == CACHED_MAX) {
             forProviders.clear();
         }

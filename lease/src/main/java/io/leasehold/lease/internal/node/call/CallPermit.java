@@ -6,12 +6,12 @@ import io.leasehold.lease.call.Delegation;
 import java.util.OptionalLong;
 
 /// The policy's consent to calls of one session on one target. Thread-safe.
-public final class Permit {
+public final class CallPermit {
     private final String principal;
     private final AccessPolicy.Target target;
     private final TargetMemory memory;
 
-    Permit(String principal, AccessPolicy.Target target, TargetMemory memory) {
+    CallPermit(String principal, AccessPolicy.Target target, TargetMemory memory) {
         this.principal = principal;
         this.target = target;
         this.memory = memory;
