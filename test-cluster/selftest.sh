@@ -224,9 +224,26 @@ outlives_its_members() {
   command_line get map key | grep -x value
 }
 
+# crawls_through_kills: the leading worker and a node are killed. The other workers finish, and find that every limit has held.
+crawls_through_kills() {
+  local run leader
+  script run --seconds 120 Crawl >"$work/killed" 2>&1 &
+  run=$!
+  until_true "a worker leads" grep ' leads$' "$work/killed"
+  leader=$(sed -n 's/: .* leads$//p' "$work/killed" | head -n 1)
+  script kill "$leader"
+  script kill node0
+  wait "$run" || true
+  cat "$work/killed"
+  script start "$leader"
+  script start node0
+  [[ "$(grep -c 'every limit has held' "$work/killed")" = 2 ]]
+}
+
 test_durable() {
   name=selftest-durable-$$
-  expect 0 "durable members come up" script up --durable --clients 1
+  expect 0 "durable members come up" script up --durable --clients 3
+  expect 0 "a crawl outlives its leader and a node" crawls_through_kills
   expect 0 "and keep their data through a kill" outlives_its_members
   expect 0 "down.sh leaves nothing" leaves_nothing
 }

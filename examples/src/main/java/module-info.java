@@ -12,6 +12,7 @@ module io.leasehold.examples {
     requires static transitive org.jspecify;
 
     exports io.leasehold.examples;
+    exports io.leasehold.examples.crawl;
     exports io.leasehold.examples.faas;
     exports io.leasehold.examples.graph;
     exports io.leasehold.examples.hashtable;
@@ -22,6 +23,7 @@ module io.leasehold.examples {
     exports io.leasehold.examples.votes;
 
     opens io.leasehold.examples to info.picocli;
+    opens io.leasehold.examples.crawl to info.picocli, io.leasehold.structures;
     opens io.leasehold.examples.faas to info.picocli;
     opens io.leasehold.examples.hashtable to info.picocli;
     opens io.leasehold.examples.kvs to info.picocli;

@@ -45,7 +45,8 @@ public final class DurableNodes implements AutoCloseable {
         String nodes = "";
     }
 
-    DurableNodes() throws IOException {
+    /// Makes the directory, and starts no node yet.
+    public DurableNodes() throws IOException {
         directory = Files.createTempDirectory("leasehold-demo-");
         // Ctrl-C must not leave the data behind either.
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "durable nodes"));
@@ -82,12 +83,17 @@ public final class DurableNodes implements AutoCloseable {
             return;
         }
         try (DurableNodes nodes = new DurableNodes()) {
-            nodes.start(3, List.of("--memory", "64m", "--until-stdin-closes"));
-            for (ChildProcess process : nodes.processes) {
-                process.awaitFirstLine(TIMEOUT);
-            }
-            withClient(nodes.members, work);
+            withClient(nodes.startThree(), work);
         }
+    }
+
+    /// Starts three small nodes, and returns the list of their addresses once they listen.
+    public String startThree() throws IOException, InterruptedException {
+        start(3, List.of("--memory", "64m", "--until-stdin-closes"));
+        for (ChildProcess process : processes) {
+            process.awaitFirstLine(TIMEOUT);
+        }
+        return members;
     }
 
     /// Three replicas, or as many as the cluster has members. It waits for a cluster that is still forming.
@@ -145,7 +151,7 @@ public final class DurableNodes implements AutoCloseable {
     }
 
     /// Kills the node that leads a group, as a crash would, and returns its process.
-    ChildProcess killLeader(Session session, int group) throws InterruptedException {
+    public ChildProcess killLeader(Session session, int group) throws InterruptedException {
         Members.Member leader = await(session, "group " + group + " has a leader", members -> members.stream()
                 .filter(member -> member.replicas().stream().anyMatch(one -> one.group() == group && one.leader() == member.node()))
                 .findAny());
