@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ public final class ChildProcess implements AutoCloseable {
     private final String name;
     private final Process process;
     private final BlockingQueue<String> firstLine = new ArrayBlockingQueue<>(1);
+    private final CountDownLatch outputEnded = new CountDownLatch(1);
 
     private ChildProcess(String name, Process process) {
         this.name = name;
@@ -64,6 +66,8 @@ public final class ChildProcess implements AutoCloseable {
             }
         } catch (IOException | UncheckedIOException e) {
             // The process is gone; what it wanted to say is lost with it.
+        } finally {
+            outputEnded.countDown();
         }
     }
 
@@ -137,13 +141,14 @@ public final class ChildProcess implements AutoCloseable {
         return true;
     }
 
-    /// Waits until it has ended by itself.
+    /// Waits until it has ended by itself, and its last lines are passed on.
     ///
     /// @throws IllegalStateException if it has not ended well within `patience`
     public void awaitEnd(Duration patience) throws InterruptedException {
         if (!process.waitFor(patience)) {
             throw new IllegalStateException(describe() + " after " + patience.toSeconds() + " s");
         }
+        boolean _ = outputEnded.await(STOP_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
         if (process.exitValue() != 0) {
             throw new IllegalStateException(describe());
         }

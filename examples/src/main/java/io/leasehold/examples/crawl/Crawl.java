@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -105,9 +106,13 @@ public final class Crawl {
         int replicas = DurableNodes.replicasFor(client);
         Map<Integer, String> pages = Retry.call(() -> CrawlWorker.pages(client, run, replicas));
         RemoteElection<String> election = CrawlWorker.workers(client, run);
-        while (Retry.call(pages::size) < CrawlWorker.PAGES / 4 && workers.values().stream().allMatch(ChildProcess::isAlive)) {
+        while (workers.values().stream().allMatch(ChildProcess::isAlive)) {
+            Optional<String> leader = Retry.call(election::leader);
+            if (leader.isPresent() && Retry.call(pages::size) >= CrawlWorker.PAGES / 4) {
+                return leader.get();
+            }
             Thread.sleep(POLL_INTERVAL);
         }
-        return Retry.call(election::leader).orElseThrow(() -> new IllegalStateException("no worker leads"));
+        throw new IllegalStateException("a worker has ended before the kill");
     }
 }
