@@ -294,4 +294,15 @@ final class ModelsTest {
             assertThatThrownBy(() -> subject.checkAll(target, user)).hasMessageContaining(finding);
         }
     }
+
+    @Test
+    void aSemaphoreWithAHolderTooManyOrAnOldTokenIsFound() {
+        SemaphoreModel model = new SemaphoreModel(2);
+        model.note(new SemaphoreModel.Turn(2, 0, 1, 10));
+        model.note(new SemaphoreModel.Turn(3, 2, 3, 5));
+        model.note(new SemaphoreModel.Turn(4, 2, 6, 9));
+
+        assertThatThrownBy(() -> model.note(new SemaphoreModel.Turn(5, 2, 7, 8))).hasMessageContaining("has the holders");
+        assertThatThrownBy(() -> model.note(new SemaphoreModel.Turn(1, 11, 12, 13))).hasMessageContaining("do not grow");
+    }
 }
