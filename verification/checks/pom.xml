@@ -48,7 +48,12 @@
       <artifactId>leasehold-jcache</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- ReleasedApiTest needs these three compiled; they only order the build. -->
+    <!-- ReleasedApiTest, ArchitectureTest and ManualTest need these compiled; they only order the build. -->
+    <dependency>
+      <groupId>io.leasehold</groupId><artifactId>leasehold-vertx</artifactId><version>${project.version}</version>
+      <scope>test</scope><type>pom</type>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency>
       <groupId>io.leasehold</groupId><artifactId>leasehold-spring-boot-starter</artifactId><version>${project.version}</version>
       <scope>test</scope><type>pom</type>

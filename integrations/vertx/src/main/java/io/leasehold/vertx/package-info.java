@@ -1,4 +1,4 @@
-/// A cluster manager for Vert.x 5; see [io.leasehold.vertx.LeaseholdClusterManager].
+/// A cluster manager for Vert.x 5; see [io.leasehold.vertx.LeaseholdClustering].
 @NullMarked
 package io.leasehold.vertx;
 

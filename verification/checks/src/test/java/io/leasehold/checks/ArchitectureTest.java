@@ -209,7 +209,7 @@ final class ArchitectureTest {
     @Test
     void onlyAFullPoolAndTheWatchOfAConnectionStartVirtualThreads() {
         Set<String> starting = Set.of("ofVirtual", "startVirtualThread", "newVirtualThreadPerTaskExecutor", "virtual");
-        JavaClasses integrations = new ClassFileImporter().importPaths(Stream.of("support", "spring-boot-starter", "hibernate")
+        JavaClasses integrations = new ClassFileImporter().importPaths(Stream.of("support", "spring-boot-starter", "hibernate", "vertx")
                 .map(module -> Project.ROOT.resolve("integrations/" + module + "/target/classes")).toList());
         assertThat(integrations).anyMatch(type -> isIn(type, "io.leasehold.spring"));
 

@@ -2,6 +2,7 @@ package io.leasehold.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,10 @@ final class ManualTest {
             sources.addAll(extract(page, work));
         }
         assertThat(sources).contains(work.resolve("Shop.java"), work.resolve("GUIDE_1.java"));
-        assertThat(Javac.compile(sources, Project.CLASS_PATH, work)).isEmpty();
+        Path vertx = Project.ROOT.resolve("integrations/vertx/target");
+        String classPath = String.join(File.pathSeparator, Project.CLASS_PATH, vertx.resolve("classes").toString(),
+                Files.readString(vertx.resolve("test-classpath")));
+        assertThat(Javac.compile(sources, classPath, work)).isEmpty();
     }
 
     /// An application may target these, if a JDK of 25 or newer compiles and runs it.

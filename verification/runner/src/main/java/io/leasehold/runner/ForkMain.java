@@ -70,7 +70,8 @@ final class ForkMain implements TestExecutionListener {
     }
 
     private boolean isWanted(TestDescriptor test) {
-        if ((Tier.isQuick() && hasTag(test, "long")) || !Tier.takes(hasTag(test, "system"))) {
+        boolean isLong = hasTag(test, "long") || hasTag(test, Tier.LongTests.class.getName());
+        if ((Tier.isQuick() && isLong) || !Tier.takes(hasTag(test, "system") || hasTag(test, Tier.SystemTests.class.getName()))) {
             return false;
         }
         boolean needsOptimiser = hasTag(test, "optimised");

@@ -10,6 +10,14 @@ public final class Tier {
     /// The system property `leasehold.tests` chooses by the tag `system`.
     private static final String TESTS = System.getProperty("leasehold.tests", "all");
 
+    /// The category that stands for the tag `long` in JUnit 4.
+    public interface LongTests {
+    }
+
+    /// The category that stands for the tag `system` in JUnit 4.
+    public interface SystemTests {
+    }
+
     private Tier() {
     }
 

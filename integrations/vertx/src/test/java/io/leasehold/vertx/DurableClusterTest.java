@@ -1,0 +1,42 @@
+package io.leasehold.vertx;
+
+import static io.leasehold.vertx.Instances.await;
+import static io.leasehold.vertx.Instances.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasehold.rig.Replicas;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.Leasehold;
+import io.vertx.core.shareddata.Counter;
+import io.vertx.core.shareddata.Lock;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("system")
+final class DurableClusterTest {
+    @Test
+    void dataLocksAndRegistrationsOutlastTheKillOfANode(@TempDir Path root) {
+        try (TestCluster nodes = TestCluster.durable(root, 3).startAll(); Instances instances = new Instances()) {
+            Instances.Instance first = instances.start(nodes.list(0));
+            Instances.Instance second = instances.start(nodes.list());
+            await(first.map("stock").put("tea", 7));
+            await(first.vertx().sharedData().getCounter("orders").compose(counter -> counter.addAndGet(3)));
+            Lock lock = await(first.vertx().sharedData().getLock("till"));
+            first.serve("service");
+            Leasehold client = nodes.connect();
+            assertThat(Stream.of("bus", "map/stock", "counter/orders").map(name -> client.describe("vertx/" + instances.name + "/" + name)))
+                    .allSatisfy(info -> assertThat(info.orElseThrow().replicas()).isEqualTo(3));
+
+            nodes.kill(Replicas.leader(client, 0));
+
+            assertThat(await(second.map("stock").get("tea"))).isEqualTo(7);
+            assertThat(await(second.vertx().sharedData().getCounter("orders").compose(Counter::get))).isEqualTo(3);
+            until("the consumer serves", () -> second.ask("service").equals(first.id()));
+            lock.release();
+            await(second.vertx().sharedData().getLockWithTimeout("till", TestCluster.LONG.toMillis()));
+        }
+    }
+}

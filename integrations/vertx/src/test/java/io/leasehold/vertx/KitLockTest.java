@@ -1,0 +1,35 @@
+package io.leasehold.vertx;
+
+import io.leasehold.testsupport.Tier;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.spi.cluster.ClusterManager;
+import io.vertx.tests.shareddata.ClusteredAsynchronousLockTest;
+import org.junit.ClassRule;
+import org.junit.Test;
+import org.junit.experimental.categories.Category;
+
+@Category(Tier.LongTests.class)
+public final class KitLockTest extends ClusteredAsynchronousLockTest {
+    @ClassRule
+    public static final KitNodes NODES = KitNodes.oneVolatile();
+
+    private final JsonObject settings = KitNodes.settings();
+
+    @Override
+    protected ClusterManager getClusterManager() {
+        return new LeaseholdClustering(settings);
+    }
+
+    /// The kit ignores this test and the next unless they are overridden.
+    @Test
+    @Override
+    public void testLockReleasedForClosedNode() throws Exception {
+        super.testLockReleasedForClosedNode();
+    }
+
+    @Test
+    @Override
+    public void testLockReleasedForKilledNode() throws Exception {
+        super.testLockReleasedForKilledNode();
+    }
+}

@@ -1,0 +1,21 @@
+package io.leasehold.vertx;
+
+import io.leasehold.testsupport.Tier;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.spi.cluster.ClusterManager;
+import io.vertx.tests.eventbus.NodeInfoTest;
+import org.junit.ClassRule;
+import org.junit.experimental.categories.Category;
+
+@Category(Tier.SystemTests.class)
+public final class KitNodeInfoTest extends NodeInfoTest {
+    @ClassRule
+    public static final KitNodes NODES = KitNodes.oneVolatile();
+
+    private final JsonObject settings = KitNodes.settings();
+
+    @Override
+    protected ClusterManager getClusterManager() {
+        return new LeaseholdClustering(settings);
+    }
+}
