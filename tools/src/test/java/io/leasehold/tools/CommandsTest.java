@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -86,9 +87,9 @@ final class CommandsTest {
 
         var restored = client.topic("news", Codec.UTF_8).mustExist().open();
         restored.publish("third");
-        StringBuffer heard = new StringBuffer();
-        restored.subscribeAfter(before, (text, _) -> heard.append(text), () -> heard.append("gap")).catchUp();
-        assertThat(heard).hasToString("secondthird");
+        List<String> heard = new CopyOnWriteArrayList<>();
+        restored.subscribeAfter(before, (text, _) -> heard.add(text), () -> heard.add("gap")).catchUp();
+        assertThat(heard).containsExactly("second", "third");
         assertThat(restored.size()).isEqualTo(2);
     }
 

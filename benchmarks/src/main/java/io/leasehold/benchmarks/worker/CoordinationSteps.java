@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Makes the steps of the rows of coordination.
-record CoordinationSteps(Workbench workbench, CoordinationStore store, byte[] message) {
+record CoordinationSteps(Workbench workbench, CoordinationStore store, int messageBytes) {
     private static final int BURST = 100;
     private static final int DELIVERY_SECONDS = 30;
 
@@ -41,6 +41,7 @@ record CoordinationSteps(Workbench workbench, CoordinationStore store, byte[] me
             }
             return done;
         });
+        byte[] message = new byte[messageBytes];
         return () -> {
             for (int i = 0; i < messages; i++) {
                 store.publish(topic, message);

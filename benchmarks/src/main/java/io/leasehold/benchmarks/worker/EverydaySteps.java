@@ -81,7 +81,7 @@ final class EverydaySteps {
             case QUEUE, QUEUE_BATCH, PING_PONG -> queued(row, workbench.keep("queue", () -> client.queue("queue")));
             case SHORT_LIFE, JOB, LOCK, REFUSED_LOCK, HOT_LOCK -> idiom(row, idioms());
             case PERMIT, ELECTION, RATE_LIMIT, MESSAGE, PUBLISH, PUBLISH_TO_TEN ->
-                new CoordinationSteps(workbench, workbench.keep("coordination", client::coordination), value(0)).stepOf(row);
+                new CoordinationSteps(workbench, workbench.keep("coordination", client::coordination), valueBytes).stepOf(row);
             case CONNECT, COLD_MIXED, FIRST_PUTS, LOAD -> throw new IllegalArgumentException(row + " repeats no step");
         };
     }

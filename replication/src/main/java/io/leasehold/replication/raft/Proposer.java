@@ -459,7 +459,8 @@ public final class Proposer {
 
     private List<ObjectReplicaState> alarmedWithin(long micros) {
         return !(replica.contents() instanceof Structures structures) || !isLeader() ? List.of() : structures.objects().stream()
-                .filter(object -> object.alarm() instanceof Stamp alarm && alarm.microsLeftAt(stamps.now(term())) <= micros).toList();
+                .filter(object -> Stream.ofNullable(object.alarm()).anyMatch(alarm -> alarm.microsLeftAt(stamps.now(term())) <= micros))
+                .toList();
     }
 
     /// Whether a stamped machine needs an operation within so much time.

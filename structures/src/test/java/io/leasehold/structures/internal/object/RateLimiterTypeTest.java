@@ -114,7 +114,7 @@ final class RateLimiterTypeTest {
         List<Long> _ = run(MINUTE, Verb.TICK, 0, 1);
         state = type.restore(new DataInputStream(new ByteArrayInputStream(bytesOf(captured))));
 
-        for (long left = keys - 1024; left > 0; left -= 1024) {
+        for (long left = keys - 1024L; left > 0; left -= 1024) {
             assertThat(run(MINUTE, Verb.COUNT, 0, 1).getFirst()).isEqualTo(left);
             assertThat(type.alarm(state)).isEqualTo(new Stamp(clock, MINUTE));
             List<Long> _ = run(MINUTE, Verb.TICK, 0, 1);

@@ -42,7 +42,7 @@ public enum HoldKind {
         return of(key) == LOCK ? key : key.substring(1);
     }
 
-    /// @throws IllegalArgumentException if its name is empty or too long
+    /// Throws [IllegalArgumentException] if its name is empty or too long.
     public static void check(String key) {
         int most = of(key) == LOCK ? LockRequest.NAME_BYTES_MAX : NAME_BYTES_MAX;
         int bytes = nameOf(key).getBytes(StandardCharsets.UTF_8).length;

@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ public final class LifeCalls<K, V> {
     static <K, V> LifeCalls<K, V> of(MapEngine<K, V> map) {
         MapContext<K, V> context = map.context();
         if (CallLink.homeOf(context.memory()) instanceof LeasedMemory home
-                && !(home.caller() instanceof ResidentCaller node && node.takesCompoundCalls())) {
+                && Optional.ofNullable(home.caller()).filter(ResidentCaller::takesCompoundCalls).isEmpty()) {
             throw MachineOperation.needsCurrent("an operation on the time to live in '" + context.name() + "'");
         }
         return new LifeCalls<>(map, map.isManaged() ? map.link() : CallLink.required(context.memory(), AccessPath.CALLS,
