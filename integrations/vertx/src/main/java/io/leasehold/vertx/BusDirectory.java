@@ -137,7 +137,7 @@ final class BusDirectory {
     /// Makes the map agree with this instance on one of its keys. The handle keeps the order of the writes to a key.
     private CompletableFuture<@Nullable Void> write(String key) {
         byte[] value = copy.own(key);
-        return send(map -> value != null ? map.set(key, value) : map.delete(key).thenAccept(_ -> { }));
+        return send(map -> value != null ? map.set(key, value) : map.delete(key).<@Nullable Void>thenApply(_ -> null));
     }
 
     /// Stores a view, unless the map has a later one.
@@ -169,10 +169,10 @@ final class BusDirectory {
     }
 
     private CompletableFuture<@Nullable Void> change(BusEntry entry, Runnable change) {
-        return CompletableFuture.supplyAsync(() -> {
+        return CompletableFuture.completedFuture(entry).thenComposeAsync(_ -> {
             change.run();
             return entry.isLocal() || isClosed ? CompletableFuture.<@Nullable Void>completedFuture(null) : write(entry.key());
-        }, state).thenCompose(written -> written);
+        }, state);
     }
 
     /// Includes each consumer whose registration has completed. While the nodes are unreachable, it returns those that it knows, if any.

@@ -44,7 +44,7 @@ final class SharedAsyncMap<K, V> implements AsyncMap<K, V> {
         return jobs.onContext(() -> operation.apply(objects.textOf(key)));
     }
 
-    private Future<V> valueAt(K key, Function<String, CompletableFuture<@Nullable SharedEntry>> operation) {
+    private Future<@Nullable V> valueAt(K key, Function<String, CompletableFuture<@Nullable SharedEntry>> operation) {
         return at(key, text -> operation.apply(text).<@Nullable V>thenApply(entry -> entry == null ? null : entry.value()));
     }
 
@@ -53,7 +53,7 @@ final class SharedAsyncMap<K, V> implements AsyncMap<K, V> {
     }
 
     @Override
-    public Future<V> get(K key) {
+    public Future<@Nullable V> get(K key) {
         return valueAt(key, map.async()::get);
     }
 
@@ -68,17 +68,17 @@ final class SharedAsyncMap<K, V> implements AsyncMap<K, V> {
     }
 
     @Override
-    public Future<V> putIfAbsent(K key, V value) {
+    public Future<@Nullable V> putIfAbsent(K key, V value) {
         return valueAt(key, text -> map.async().putIfAbsent(text, entry(key, value)));
     }
 
     @Override
-    public Future<V> putIfAbsent(K key, V value, long ttl) {
+    public Future<@Nullable V> putIfAbsent(K key, V value, long ttl) {
         return valueAt(key, text -> map.async().putIfAbsent(text, entry(key, value), life(ttl)));
     }
 
     @Override
-    public Future<V> remove(K key) {
+    public Future<@Nullable V> remove(K key) {
         return valueAt(key, map.async()::remove);
     }
 
@@ -88,12 +88,12 @@ final class SharedAsyncMap<K, V> implements AsyncMap<K, V> {
     }
 
     @Override
-    public Future<V> replace(K key, V value) {
+    public Future<@Nullable V> replace(K key, V value) {
         return valueAt(key, text -> map.async().replace(text, entry(key, value)));
     }
 
     @Override
-    public Future<V> replace(K key, V value, long ttl) {
+    public Future<@Nullable V> replace(K key, V value, long ttl) {
         return valueAt(key, text -> replaceAny(text, entry(key, value), life(ttl), REPLACE_ATTEMPTS_MAX));
     }
 

@@ -9,6 +9,7 @@ import org.junit.Test;
 import org.junit.experimental.categories.Category;
 
 @Category(Tier.LongTests.class)
+@SuppressWarnings("JUnitMethodInvoked") // The overrides only switch the tests on.
 public final class KitLockTest extends ClusteredAsynchronousLockTest {
     @ClassRule
     public static final KitNodes NODES = KitNodes.oneVolatile();
