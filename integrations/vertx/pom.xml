@@ -129,4 +129,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The tag of a category of JUnit 4 is the name of its class. -->
+      <id>quick-tier</id>
+      <activation><property><name>leasehold.tier</name><value>!long</value></property></activation>
+      <properties><test.excluded.tag>long,io.leasehold.testsupport.Tier$LongTests</test.excluded.tag></properties>
+    </profile>
+  </profiles>
 </project>
