@@ -113,7 +113,8 @@ final class ClusterMembersTest {
         await(Future.future(server.manager()::leave));
 
         assertThat(directory().keySet()).containsExactlyInAnyOrder("members", caller.id() + "/info");
-        until("the caller knows", () -> caller.ask("address-0").equals(NOBODY) && caller.ask("brief").equals(NOBODY));
+        caller.awaitAnswer("address-0", NOBODY);
+        caller.awaitAnswer("brief", NOBODY);
     }
 
     @Test
@@ -142,7 +143,8 @@ final class ClusterMembersTest {
         nodes.connect().destroyMap("vertx/" + instances.name + "/bus");
         until("a new consumer serves", () -> await(server.vertx().eventBus().consumer("new", request -> request.reply("new"))
                 .completion().map(true).otherwise(false)));
-        until("both are known", () -> caller.ask("new").equals("new") && caller.ask("old").equals(server.id()));
+        caller.awaitAnswer("new", "new");
+        caller.awaitAnswer("old", server.id());
 
         RemoteHashMap<String, byte[]> directory = directory();
         until("both instances are back", () -> directory.containsKey(BusView.KEY) && directory.containsKey(caller.id() + "/info")
@@ -175,7 +177,7 @@ final class ClusterMembersTest {
         until("it knows", () -> own.contains("-" + paused.id() + "[]"));
         relay.restore();
 
-        until("it serves again", () -> other.ask("service").equals(paused.id()));
+        other.awaitAnswer("service", paused.id());
         String added = "+" + paused.id() + List.of(other.id(), paused.id());
         until("both have heard", () -> own.contains(added) && heard.contains(added));
         assertThat(heard).containsExactly("-" + paused.id() + List.of(other.id()), added);
@@ -208,7 +210,7 @@ final class ClusterMembersTest {
         nodes.restartAll();
 
         Instances.Instance late = instances.start(nodes.list());
-        until("the newcomer finds the old consumer", () -> late.ask("service").equals(server.id()));
+        late.awaitAnswer("service", server.id());
         until("all know all", () -> Stream.of(server, caller, late).allMatch(one -> one.manager().getNodes().size() == 3));
         await(map.put("key", "value"));
         assertThat(await(late.map("data").get("key"))).isEqualTo("value");

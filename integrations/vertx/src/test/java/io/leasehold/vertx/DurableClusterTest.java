@@ -1,7 +1,6 @@
 package io.leasehold.vertx;
 
 import static io.leasehold.vertx.Instances.await;
-import static io.leasehold.vertx.Instances.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rig.Replicas;
@@ -34,7 +33,7 @@ final class DurableClusterTest {
 
             assertThat(await(second.map("stock").get("tea"))).isEqualTo(7);
             assertThat(await(second.vertx().sharedData().getCounter("orders").compose(Counter::get))).isEqualTo(3);
-            until("the consumer serves", () -> second.ask("service").equals(first.id()));
+            second.awaitAnswer("service", first.id());
             lock.release();
             await(second.vertx().sharedData().getLockWithTimeout("till", TestCluster.LONG.toMillis()));
         }

@@ -5,6 +5,7 @@ import io.leasehold.testkit.Await;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.json.JsonObject;
@@ -41,7 +42,17 @@ final class Instances implements AutoCloseable {
 
         /// The id of the instance that answers, or the kind of the failure.
         String ask(String address) {
-            return await(vertx.eventBus().<String>request(address, "who?").map(reply -> reply.body())
+            return ask(address, DeliveryOptions.DEFAULT_TIMEOUT);
+        }
+
+        /// Asks until the answer is as expected. A message can be lost while the cluster changes, and only its timeout tells.
+        void awaitAnswer(String address, String expected) {
+            until(address + " answers " + expected, () -> ask(address, 2000).equals(expected));
+        }
+
+        private String ask(String address, long timeoutMillis) {
+            DeliveryOptions options = new DeliveryOptions().setSendTimeout(timeoutMillis);
+            return await(vertx.eventBus().<String>request(address, "who?", options).map(reply -> reply.body())
                     .otherwise(failure -> failure instanceof ReplyException reply ? reply.failureType().name() : failure.toString()));
         }
     }
