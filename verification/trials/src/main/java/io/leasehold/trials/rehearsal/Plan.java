@@ -154,6 +154,15 @@ record Plan(long seed, Deployment deployment, List<Structure> structures, List<L
                 : drawStructure(pick(later, random), number, deployment, random)).toList();
     }
 
+    /// The same with one more structure of each kind that its nodes can have.
+    Plan with(Set<Kind> kinds) {
+        RandomGenerator random = new SplittableRandom(Long.reverse(seed));
+        List<Structure> all = new ArrayList<>(structures);
+        kinds.stream().sorted().filter(kind -> deployment.isDurable || !kind.needsReplicas())
+                .forEach(kind -> all.add(drawStructure(kind, all.size(), deployment, random)));
+        return new Plan(seed, deployment, List.copyOf(all), scenes);
+    }
+
     private static Structure drawStructure(Kind kind, int number, Deployment deployment, RandomGenerator random) {
         boolean isReplicated = deployment.isDurable && kind.mayHaveReplicas()
                 && (kind.needsReplicas() || kind.isHeld() || random.nextInt(4) > 0);

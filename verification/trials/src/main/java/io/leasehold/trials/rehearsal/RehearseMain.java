@@ -40,6 +40,9 @@ final class RehearseMain implements Callable<Integer> {
             description = "runs only the scenes with one of these actions, and skips seeds without any: ${COMPLETION-CANDIDATES}")
     private Set<Action> wanted = EnumSet.allOf(Action.class);
 
+    @Option(names = "--with", paramLabel = "KIND", split = ",", description = "adds a structure of each of these kinds to each run")
+    private Set<Kind> added = EnumSet.noneOf(Kind.class);
+
     @Option(names = "--release", paramLabel = "CLASS_PATH", description = "runs all nodes as processes of an earlier release")
     private String release = "";
 
@@ -88,7 +91,8 @@ final class RehearseMain implements Callable<Integer> {
     }
 
     private Plan nextPlan() {
-        return Stream.generate(() -> Plan.draw(seed++, release).only(wanted)).limit(SKIPS_MAX).filter(plan -> !plan.scenes().isEmpty())
+        return Stream.generate(() -> Plan.draw(seed++, release).only(wanted).with(added)).limit(SKIPS_MAX)
+                .filter(plan -> !plan.scenes().isEmpty())
                 .filter(plan -> releasedClient.isEmpty() || (!plan.deployment().hasDisks()
                         && plan.structures().stream().anyMatch(structure -> structure.kind() == Kind.LOCK)))
                 .findFirst().orElseThrow(() -> new IllegalArgumentException("no seed draws any of " + wanted + " for these nodes"));
