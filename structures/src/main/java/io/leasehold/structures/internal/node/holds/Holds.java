@@ -331,8 +331,9 @@ public final class Holds {
         end(Stream.concat(terms.stream()
                 .flatMap(term -> Stream.ofNullable(clients.get(term.client)).filter(client -> client.stamp == term.stamp))
                 .distinct().flatMap(client -> client.claims.values().stream()),
-                expelled.values().stream().filter(claim -> over.contains(new Ticket(claim.client.id, claim.client.stamp)))).toList(),
-                context);
+                // The order decides who gets which token, and a snapshot keeps only that of the places.
+                expelled.values().stream().filter(claim -> over.contains(new Ticket(claim.client.id, claim.client.stamp)))
+                        .sorted(Comparator.comparingLong(claim -> claim.place))).toList(), context);
     }
 
     /// Ends these claims against the will of their clients, unless their tokens have changed. The driver fences the holder of a lock.
