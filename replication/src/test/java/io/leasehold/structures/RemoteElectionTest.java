@@ -110,12 +110,15 @@ final class RemoteElectionTest {
             Participant b = open(client).join("b");
             CompletableFuture<Boolean> overlaps = b.whenLeader().thenApply(_ -> a.isLeader());
             CompletableFuture<Void> lost = a.whenLost();
+            long first = a.token();
 
             client.destroy(client.describe("e").orElseThrow());
 
             assertThat(overlaps.get()).isFalse();
             lost.get();
             ElectionView<String> _ = awaitView(follow(open(client)), "b", "a");
+            Await.until(LONG, "it knows of its new place", a::isActive);
+            assertThat(a.token()).as("that of its latest leadership").isEqualTo(first);
             b.close();
             a.awaitLeadership();
             assertThat(a.token()).isGreaterThan(b.token());

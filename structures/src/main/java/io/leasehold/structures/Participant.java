@@ -3,7 +3,6 @@ package io.leasehold.structures;
 import com.google.common.base.Preconditions;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.rdma.internal.shared.Threads;
-import io.leasehold.structures.internal.client.holds.HoldClaim;
 import io.leasehold.structures.internal.client.lock.Candidate;
 import io.leasehold.structures.internal.retry.Durations;
 import java.time.Duration;
@@ -34,13 +33,14 @@ public final class Participant implements AutoCloseable {
         return candidate.claim().isPresent();
     }
 
-    /// The fencing token of its leadership, which is greater than that of each earlier leader, as for [RemoteLock#token].
+    /// The fencing token of its latest leadership, even if that is over. It is greater than that of each earlier leader, as for
+    /// [RemoteLock#token].
     ///
-    /// @throws IllegalStateException if it has not begun to lead
+    /// @throws IllegalStateException if it has never led
     public long token() {
-        HoldClaim claim = candidate.claim();
-        Preconditions.checkState(claim.whenLeading().getNow(false), "the participant has not begun to lead %s", election);
-        return claim.token();
+        long token = candidate.token();
+        Preconditions.checkState(token != 0, "the participant has not begun to lead %s", election);
+        return token;
     }
 
     /// Waits until it leads.

@@ -24,6 +24,8 @@ public final class Candidate {
     /// Those who wait for it to lead. Each gets false if it never will.
     private final Set<CompletableFuture<Boolean>> waiting = ConcurrentHashMap.newKeySet();
     private volatile HoldClaim claim;
+    /// That of the latest leadership before [#claim], or 0.
+    private volatile long formerToken;
     private volatile boolean isOver;
 
     /// Joins.
@@ -53,6 +55,12 @@ public final class Candidate {
         return claim;
     }
 
+    /// That of its latest leadership, or 0 if it has never led.
+    public long token() {
+        HoldClaim own = claim;
+        return own.whenLeading().getNow(false) ? own.token() : formerToken;
+    }
+
     private void tell(boolean leads) {
         List.copyOf(waiting).forEach(one -> one.complete(leads));
     }
@@ -72,6 +80,7 @@ public final class Candidate {
     private void rejoin() {
         try {
             if (!isOver) {
+                formerToken = token();
                 claim = holds.join(wish);
                 start();
             }
