@@ -8,8 +8,11 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Quota;
 import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.internal.signals.Limit;
+import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
@@ -19,7 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +53,16 @@ final class RemoteSemaphoreTest {
 
     private static void awaitWaiters(RemoteSemaphore semaphore, int count) {
         Await.until(LONG, count + " waiters", () -> semaphore.queueLength() == count);
+    }
+
+    private static CompletableFuture<Permit> onThread(RemoteSemaphore semaphore) {
+        return CompletableFuture.supplyAsync(() -> {
+            try {
+                return semaphore.acquire();
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
+            }
+        }, Thread.ofPlatform()::start);
     }
 
     @ParameterizedTest
@@ -88,7 +104,7 @@ final class RemoteSemaphoreTest {
             List<CompletableFuture<Permit>> waiters = new ArrayList<>();
             for (int i = 1; i <= 4; i++) {
                 awaitWaiters(semaphore, i);
-                waiters.add(semaphore.async().acquire());
+                waiters.add(onThread(semaphore));
             }
             awaitWaiters(semaphore, 5);
 
@@ -102,6 +118,67 @@ final class RemoteSemaphoreTest {
             }
             assertThat(waiters.stream().map(waiter -> waiter.join().token()).toList()).isSorted();
             assertThat(semaphore.availablePermits()).isEqualTo(2);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"alone", "durable"})
+    void pendingFuturesTakeNoThreads_andAreServedInTheOrderOfTheirCalls(String kind) throws Exception {
+        try (TestCluster cluster = cluster(kind).startAll()) {
+            Leasehold client = cluster.connect();
+            RemoteSemaphore semaphore = open(client, 1);
+            Permit held = semaphore.acquire();
+            List<CompletableFuture<Permit>> pending = Stream.generate(() -> semaphore.async().acquire()).limit(2000).toList();
+            assertThat(Thread.getAllStackTraces().keySet()).filteredOn(thread -> thread.getName().equals("leasehold-semaphore"))
+                    .hasSizeLessThan(8);
+            assertThat(semaphore.async().tryAcquire(Duration.ZERO).get()).isNull();
+            assertThat(semaphore.async().tryAcquire(Duration.ofSeconds(1)).get()).isNull();
+            assertThat(client.semaphore("other").permits(1).open().async().acquire().get().isHeld()).isTrue();
+            assertThat(held.isHeld()).isTrue();
+
+            pending.get(1).cancel(false);
+            for (CompletableFuture<Permit> next : pending.subList(0, 100).stream().filter(one -> !one.isCancelled()).toList()) {
+                held.close();
+                held = next.get();
+            }
+            semaphore.close();
+
+            assertThat(pending.subList(100, 2000)).allSatisfy(
+                    one -> assertThatThrownBy(one::get).hasCauseInstanceOf(IllegalStateException.class));
+            assertThat(open(client, 1).tryAcquire(LONG)).isNotNull();
+        }
+    }
+
+    @Test
+    void futuresWithoutTimeGetFreePermits_andABlockingStageHoldsUpNoOther() throws Exception {
+        try (TestCluster cluster = cluster("alone").startAll()) {
+            AsyncRemoteSemaphore wide = open(cluster.connect(), 20).async();
+            List<CompletableFuture<Permit>> tries = Stream.generate(() -> wide.tryAcquire(Duration.ZERO)).limit(20).toList();
+            assertThat(tries).map(CompletableFuture::join).doesNotContainNull();
+            CompletableFuture<Permit> first = wide.acquire();
+            CompletableFuture<Permit> second = wide.acquire();
+            CompletableFuture<Permit> blocking = first.thenApply(_ -> second.join());
+
+            tries.forEach(one -> one.join().close());
+
+            assertThat(blocking.get().isHeld()).isTrue();
+        }
+    }
+
+    @Test
+    void pendingFuturesHaveALimit_andFailTogetherInAnOutage() throws Exception {
+        try (TestCluster cluster = cluster("alone").startAll()) {
+            Permit _ = open(cluster.connect(), 1).acquire();
+            AsyncRemoteSemaphore async = cluster.connect().semaphore("s").permits(1).timeout(Duration.ofMillis(300)).open().async();
+            List<CompletableFuture<Permit>> pending = Stream.generate(async::acquire).limit(16_384).toList();
+            assertThatThrownBy(async.acquire()::get).hasCauseInstanceOf(CapacityException.class);
+            pending.getLast().cancel(false);
+            CompletableFuture<Permit> last = async.acquire();
+            assertThat(last).isNotDone();
+
+            cluster.stop(0);
+
+            assertThatThrownBy(last::get).hasCauseInstanceOf(NodeUnavailableException.class);
         }
     }
 
@@ -194,6 +271,36 @@ final class RemoteSemaphoreTest {
             assertThat(overlaps.get()).isFalse();
             permit.whenLost().get();
             assertThat(client.describe("s")).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"alone", "durable"})
+    void theMetersCountPermitsWaitersAndParticipants_untilTheyEnd(String kind) throws Exception {
+        try (TestCluster cluster = cluster(kind).options(usual -> usual.withPolicy(new AccessPolicy() {
+            @Override
+            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
+                return true;
+            }
+
+            @Override
+            public Quota quota(String principal) {
+                return principal.equals("shop") ? new Quota(Long.MAX_VALUE, 100, 100) : Quota.UNLIMITED;
+            }
+        })).startAll()) {
+            Limit limit = kind.equals("durable") ? Limit.QUOTA_LOCKS : Limit.QUOTA_LEASES;
+            LongSupplier used = () -> cluster.node(0).embedded().limits().stream().filter(usage -> usage.limit() == limit)
+                    .mapToLong(LimitUsage::used).sum();
+            Leasehold shop = as(cluster, "shop");
+            RemoteSemaphore semaphore = open(shop, 1);
+            RemoteElection<String> election = shop.election("e", Codec.UTF_8).open();
+            List<?> _ = List.of(semaphore.acquire(), semaphore.async().acquire(), election.join("a"), election.join("b"));
+            Await.until(LONG, "four are counted", () -> used.getAsLong() == 4);
+
+            election.close();
+            Await.until(LONG, "two are counted", () -> used.getAsLong() == 2);
+            semaphore.close();
+            Await.until(LONG, "none is counted", () -> used.getAsLong() == 0);
         }
     }
 

@@ -41,6 +41,7 @@ public final class RemoteSemaphore implements RemoteStructure {
     private final Wish wish;
     private final Contention contention;
     private final SharedHolds holds;
+    private final AsyncRemoteSemaphore async;
     private final Set<Permit> held = ConcurrentHashMap.newKeySet();
     private volatile boolean isClosed;
 
@@ -50,6 +51,7 @@ public final class RemoteSemaphore implements RemoteStructure {
         HoldKind.check(wish.key());
         contention = new Contention(opener, wish, outageLimit, InstantSource.system(), this::requireOpen);
         holds = new SharedHolds(opener, outageLimit);
+        async = new AsyncRemoteSemaphore(this, opener.pacing().clock());
     }
 
     @Override
@@ -111,7 +113,7 @@ public final class RemoteSemaphore implements RemoteStructure {
         return Math.max(0, Math.min(wish.permits(), view.permits()) - view.holders() - view.expelled());
     }
 
-    /// How many callers of all clients wait for a permit. It asks the node.
+    /// How many callers of all clients wait for a permit at the node, which it asks. The futures of one handle count as one.
     public int queueLength() {
         return look().waiters();
     }
@@ -123,7 +125,7 @@ public final class RemoteSemaphore implements RemoteStructure {
 
     /// The methods that do not block.
     public AsyncRemoteSemaphore async() {
-        return new AsyncRemoteSemaphore(this);
+        return async;
     }
 
     private void requireOpen() {

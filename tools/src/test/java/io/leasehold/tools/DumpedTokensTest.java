@@ -3,14 +3,22 @@ package io.leasehold.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.Codec;
+import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.Participant;
+import io.leasehold.structures.Permit;
+import io.leasehold.structures.RemoteElection;
 import io.leasehold.structures.RemoteLock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A new cluster replaces one whose clock was once ahead.
 @Timeout(180)
@@ -49,6 +57,28 @@ final class DumpedTokensTest {
             long last = token(old);
             succeed("restore", "--node", fresh.list(), file);
             assertThat(token(fresh)).isGreaterThan(last);
+        }
+    }
+
+    /// The token of a permit, that of a leader, and the number of its view.
+    private static List<Long> numbers(TestCluster cluster) throws InterruptedException {
+        Leasehold client = cluster.connect();
+        RemoteElection<String> election = client.election("workers", Codec.UTF_8).open();
+        try (Permit permit = client.semaphore("exports").permits(2).open().acquire(); Participant leader = election.join("a")) {
+            leader.awaitLeadership();
+            return List.of(permit.token(), leader.token(), election.view().number());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void theTokensOfPermitsAndLeadersGrowThroughARestore_andSoDoViews(int hoursAhead) throws InterruptedException {
+        String file = root.resolve("dump").toString();
+        try (TestCluster old = start("old", Duration.ofHours(hoursAhead)); TestCluster fresh = start("new", Duration.ZERO)) {
+            succeed("dump", "--node", old.list(), file);
+            List<Long> last = numbers(old);
+            succeed("restore", "--node", fresh.list(), file);
+            assertThat(numbers(fresh)).zipSatisfy(last, (now, before) -> assertThat(now).isGreaterThan(before));
         }
     }
 
