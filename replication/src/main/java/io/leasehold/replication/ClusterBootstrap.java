@@ -17,6 +17,7 @@ import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -57,9 +58,29 @@ final class ClusterBootstrap {
 
     /// The ids of the clusters of the other listed nodes that respond, by their addresses; 0 for a node that knows of none.
     private Map<String, Long> clusters() {
+        return clusters(statuses());
+    }
+
+    private Map<String, Long> clusters(Map<Integer, NodeAnswer.Status> statuses) {
         Map<String, Long> found = new LinkedHashMap<>();
-        askOthers(TIMEOUT).forEach((node, status) -> status.join().ifPresent(said -> found.put(listed.get(node), said.cluster())));
+        statuses.forEach((node, said) -> found.put(listed.get(node), said.cluster()));
         return found;
+    }
+
+    private Map<Integer, NodeAnswer.Status> statuses() {
+        Map<Integer, NodeAnswer.Status> found = new LinkedHashMap<>();
+        askOthers(TIMEOUT).forEach((node, status) -> status.join().ifPresent(said -> found.put(node, said)));
+        return found;
+    }
+
+    /// The replicas that the node reports. An embedded member without a cluster or a replica says with whom it would found one.
+    List<NodeAnswer.Progress> reported(List<NodeAnswer.Progress> running) {
+        if (own == null || data.identity().cluster() != 0 || !running.isEmpty()) {
+            return running;
+        }
+        List<Integer> founders = data.identity().founders();
+        return List.of(new NodeAnswer.Progress(Place.CATALOGUE.group(), -1, 0, 0, 0,
+                founders.isEmpty() ? IntStream.range(0, listed.size()).boxed().toList() : founders));
     }
 
     private Map<Integer, CompletableFuture<Optional<NodeAnswer.Status>>> askOthers(Duration timeout) {
@@ -123,7 +144,8 @@ final class ClusterBootstrap {
     void tryJoin() {
         int node = data.identity().node();
         client.peers().bindTo(0);
-        Map<String, Long> others = clusters();
+        Map<Integer, NodeAnswer.Status> statuses = statuses();
+        Map<String, Long> others = clusters(statuses);
         if (!others.isEmpty()) {
             requireNoOldMember(TIMEOUT);
         }
@@ -137,6 +159,11 @@ final class ClusterBootstrap {
                         + Maps.transformValues(others, Long::toHexString));
             }
         } else if (2 * (others.size() + 1) > listed.size()) {
+            Optional<String> wait = own == null ? Optional.empty() : SelfAdmission.beforeFounding(listed, node, statuses);
+            if (wait.isPresent()) {
+                explain("node " + node + " " + wait.get());
+                return;
+            }
             // Any majority of a cluster that has formed includes a node that knows so.
             List<Integer> founders = listed.isEmpty() ? List.of(node) : IntStream.range(0, listed.size()).boxed().toList();
             data.update(identity -> identity.asFounder(founders));

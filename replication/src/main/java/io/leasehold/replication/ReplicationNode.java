@@ -502,8 +502,10 @@ public final class ReplicationNode implements DurableNode.Embedded {
             // MemberUpkeep adopts the layout only in its next round, but a client must see its own change of the members at once.
             others.adopt(all.catalogue().layout());
         }
+        List<NodeAnswer.Progress> running = all == null ? List.of() : all.progress();
+        ClusterBootstrap joining = admission;
         return new NodeAnswer.Status(relocation.cluster(), reserve.roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
-                all == null ? List.of() : all.progress());
+                joining == null ? running : joining.reported(running));
     }
 
     private void fail(Throwable cause) {

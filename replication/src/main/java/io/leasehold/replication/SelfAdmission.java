@@ -1,19 +1,49 @@
 package io.leasehold.replication;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.cluster.Survey;
 import io.leasehold.structures.internal.replicated.protocol.Layout;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
-/// Takes the operator's steps for an embedded member that has an empty directory and finds a running cluster.
+/// Takes the operator's steps for an embedded member that has an empty directory.
 ///
 /// @param replaces whether it may remove a member that has its number and another directory. That is never the default, because a
 ///        deployment without lasting directories would seem to work until it restarts most instances at once.
 record SelfAdmission(boolean replaces) {
     private static final System.Logger LOG = System.getLogger(SelfAdmission.class.getName());
+
+    /// What a node waits for before it founds a cluster, although most of its list responds and knows of none.
+    ///
+    /// Lists grow at their end, so any beginning of this one may be a cluster that is down or just forming. Half of that beginning includes
+    /// one of each of its majorities.
+    static Optional<String> beforeFounding(List<String> listed, int node, Map<Integer, NodeAnswer.Status> others) {
+        Map<Integer, Integer> lengths = new TreeMap<>(Map.of(node, listed.size()));
+        others.forEach((other, said) -> said.replicas().stream().filter(one -> one.group() == Place.CATALOGUE.group())
+                .filter(one -> !one.voters().isEmpty()).forEach(one -> lengths.put(other, one.voters().size())));
+        Set<Integer> agreeing = Maps.filterValues(lengths, length -> length == listed.size()).keySet();
+        int doubtful = IntStream.rangeClosed(1, listed.size())
+                .filter(length -> 2 * agreeing.stream().filter(one -> one < length).count() < length).findFirst().orElse(0);
+        if (doubtful == 0 && 2 * agreeing.size() > listed.size()) {
+            return Optional.empty();
+        }
+        if (agreeing.size() < lengths.size()) {
+            return Optional.of("waits, because the members " + Sets.difference(lengths.keySet(), agreeing) + " have lists of another"
+                    + " length. Give all instances of a new cluster the same list");
+        }
+        return Optional.of(doubtful == 0 ? "waits until most of its members have started"
+                : "waits until more of the first members run, which may have a cluster already: " + listed.subList(0, doubtful));
+    }
 
     /// Takes the next step towards a seat that the node can join.
     ///

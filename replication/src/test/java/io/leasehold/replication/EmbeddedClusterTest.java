@@ -93,7 +93,8 @@ final class EmbeddedClusterTest {
     }
 
     private static void awaitObstacle(Leasehold client, String text) {
-        boolean _ = Await.holdsWithin(LONG, () -> member(client).obstacles().toString().contains(text));
+        boolean _ = Await.holdsWithin(LONG, () -> member(client).obstacles().toString().contains(text)
+                || member(client).whenReady().isDone());
         assertThat(member(client).obstacles()).anyMatch(obstacle -> obstacle.contains(text));
     }
 
@@ -215,6 +216,49 @@ final class EmbeddedClusterTest {
         awaitObstacle(first, "leads to another node");
         awaitObstacle(second, "leads to another node");
         assertThat(member(first).whenReady()).isNotDone();
+    }
+
+    @Test
+    void aMajorityOfNewInstancesFoundsNoSecondCluster_whileTheOldOnesAreDown() {
+        Leasehold old = ready(start(instance(0, 1)));
+        stock(old).put("nails", 7L);
+        old.close();
+
+        List<Leasehold> added = List.of(start(instance(1, 3).lazy()), start(instance(2, 3).lazy()));
+        added.forEach(one -> awaitObstacle(one, "may have a cluster already"));
+        start(instance(0, 1));
+
+        added.forEach(one -> assertThat(stock(ready(one))).containsEntry("nails", 7L));
+    }
+
+    @Test
+    void theLastOldDirectoryRefusesAClusterThatEmptyOnesHaveFounded_andKeepsItsData() {
+        List<Leasehold> all = startThree(builder -> builder);
+        stock(all.getFirst()).put("nails", 7L);
+        all.parallelStream().forEach(Leasehold::close);
+        List<Leasehold> empty = Stream.of(0, 1).map(number -> start(instance(number, addresses.subList(0, 3), "empty" + number).lazy()))
+                .toList();
+        empty.forEach(EmbeddedClusterTest::ready);
+
+        assertThatThrownBy(instance(2, 3).options(connectingFor(Duration.ofSeconds(30)))::connect).hasMessageContaining("another cluster");
+
+        empty.parallelStream().forEach(Leasehold::close);
+        start(instance(0, 3).lazy());
+        assertThat(stock(start(instance(2, 3).lazy()))).containsEntry("nails", 7L);
+    }
+
+    @Test
+    void foundersWithListsOfDifferentLengthsFormOneCluster_onceEnoughAgree() {
+        Leasehold longer = start(instance(0, 5).lazy());
+        Leasehold second = start(instance(1, 3).lazy());
+        Leasehold third = start(instance(2, 5).lazy());
+        awaitObstacle(second, "have lists of another length");
+        awaitObstacle(longer, "have lists of another length");
+
+        Leasehold fourth = start(instance(3, 5).lazy());
+
+        assertThat(Stream.of(longer, second, third, fourth).map(one -> ready(one).counter("starts").open().incrementAndGet()))
+                .containsExactly(1L, 2L, 3L, 4L);
     }
 
     @Test
