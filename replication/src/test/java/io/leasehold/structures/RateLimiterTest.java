@@ -3,12 +3,23 @@ package io.leasehold.structures;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
+import io.leasehold.lease.SessionOptions;
+import io.leasehold.lease.call.Caller;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.internal.object.RateLimiterType;
+import io.leasehold.structures.internal.protocol.call.MachineCalls;
+import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.testkit.Await;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -146,6 +157,20 @@ final class RateLimiterTest {
     }
 
     @Test
+    void aRestoreFromABackupKeepsItsCountsAndItsRate() {
+        RemoteRateLimiter<String> limiter = start(1).rate(9, Duration.ofMinutes(5)).timeout(TestCluster.LONG).open();
+        limiter.setRate(5, HOUR);
+        assertThat(limiter.tryAcquire("ann", 5)).isTrue();
+        cluster.backUp();
+        limiter.setRate(9, Duration.ofMinutes(5));
+
+        cluster.restore();
+
+        assertThat(limiter.attempt("ann", 1).retryAfter()).isGreaterThan(Duration.ofMinutes(58));
+        assertThat(limiter.permits()).isEqualTo(5);
+    }
+
+    @Test
     void aNewLeaderKeepsTheCounts_andLetsTimePass() throws InterruptedException {
         RemoteRateLimiter<String> limiter = start(3).rate(5, HOUR).timeout(TestCluster.LONG).open();
         assertThat(limiter.tryAcquire("ann", 5)).isTrue();
@@ -171,5 +196,52 @@ final class RateLimiterTest {
         cluster.operator(0, 1).drain(client.session().openHeap("logins").root().node(), false);
 
         assertThat(limiter.attempt("ann", 1).retryAfter()).isGreaterThan(Duration.ofMinutes(58));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aReaderTakesNoPermitAndSetsNoRate_andAQuotaRefusesOnlyNewKeys(int replicas) {
+        cluster = TestCluster.durable(root, 1).options(options -> options.withPolicy(new ShopPolicy())).startAll();
+        client = cluster.connect(SessionOptions.defaults().withPrincipal("shop"));
+        RemoteRateLimiter<String> limiter = (replicas == 0 ? logins() : logins().replicas(replicas)).rate(2, HOUR).open();
+        String known = "k".repeat(1024);
+        assertThat(limiter.tryAcquire(known)).isTrue();
+        client = cluster.connect(SessionOptions.defaults().withPrincipal("reader"));
+        RemoteRateLimiter<String> reader = logins().rate(9, HOUR).open();
+
+        assertThatThrownBy(() -> reader.tryAcquire(known)).isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(() -> reader.reset(known)).isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(() -> reader.setRate(9, HOUR)).isInstanceOf(AccessDeniedException.class);
+        assertThat(reader.availablePermits(known)).isOne();
+
+        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(round -> IntStream.range(0, 100)
+                .mapToObj(i -> limiter.async().tryAcquire(round + " " + i + "x".repeat(1000))).toList().forEach(CompletableFuture::join)))
+                .hasCauseInstanceOf(CapacityException.class);
+        assertThat(List.of(limiter.tryAcquire(known), limiter.tryAcquire(known))).containsExactly(true, false);
+    }
+
+    @Test
+    void aRateThatIsSetDuringARestoreHoldsAfterIt() throws IOException {
+        RemoteRateLimiter<String> limiter = start(0).rate(9, HOUR).open();
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        RateLimiterType type = new RateLimiterType();
+        type.snapshot(type.create()).writeTo(new DataOutputStream(snapshot));
+        load(0, snapshot.toByteArray());
+
+        limiter.setRate(2, HOUR);
+        load(snapshot.size(), new byte[0]);
+
+        Await.until(TestCluster.LONG, "the restore ends", () -> catchThrowable(limiter::counts) == null);
+        assertThat(limiter.attempt("ann", 2).remaining()).isZero();
+    }
+
+    private void load(long offset, byte[] bytes) {
+        Caller node = client.session().openHeap("logins").caller().orElseThrow();
+        byte[] open = {StructureCalls.VERSION, StructureCalls.OPEN, StructureCalls.MACHINE};
+        long handle = ByteBuffer.wrap(node.callAndWait(StructureCalls.PROVIDER, open, true, TestCluster.LONG)).getLong(1);
+        byte[] request = ByteBuffer.allocate(StructureCalls.headerBytes(true) + 1 + Long.BYTES + bytes.length).put(StructureCalls.VERSION)
+                .put(StructureCalls.UPDATE).putLong(handle).put((byte) 0).putLong(1).put(MachineCalls.LOAD).putLong(offset).put(bytes)
+                .array();
+        assertThat(node.callAndWait(StructureCalls.PROVIDER, request, true, TestCluster.LONG)[0]).isEqualTo(StructureCalls.DONE);
     }
 }

@@ -51,6 +51,8 @@ final class VolatileMachine {
     private volatile boolean isUsed;
     private volatile boolean isLoading;
     private volatile boolean isClosed;
+    /// Settings that have changed during a restore, whose state has yet to get them. Only the engine uses it.
+    private @Nullable MachineSettings missed;
     // Only the background uses these.
     private final List<byte[]> loaded = new ArrayList<>();
     private long loadedBytes;
@@ -156,6 +158,7 @@ final class VolatileMachine {
         if (running == null) {
             return obstacle;
         }
+        takeMissedSettings(running);
         noteUse(mayChange);
         NodeAnswer answer = running.runAlone(running.isStamped() ? stamp().onto(operation) : operation, mayChange, roomHere,
                 timeMicros());
@@ -180,10 +183,11 @@ final class VolatileMachine {
 
     /// Has a bounded machine do a part of what is due, and returns whether there is one.
     boolean passTime() {
-        Instance<?, ?, ?> running = instance;
-        if (running == null || !isBounded || isLoading || isClosed) {
+        Instance<?, ?, ?> running = settled();
+        if (running == null || isClosed) {
             return false;
         }
+        takeMissedSettings(running);
         if (running.alarm() == null) {
             running.advanceAlone(timeMicros());
         } else {
@@ -245,10 +249,24 @@ final class VolatileMachine {
 
     /// Gives a bounded machine settings that have changed, after it has done what was due under the old ones.
     void configure(MachineSettings settings) {
-        Instance<?, ?, ?> running = instance;
-        if (running != null && isBounded && !isLoading) {
-            running.configureAlone(settings, timeMicros());
+        missed = settings;
+        Instance<?, ?, ?> running = settled();
+        if (running != null) {
+            takeMissedSettings(running);
             charge.set(running.sizeBytes());
+        }
+    }
+
+    /// The instance of a bounded machine, unless a restore may still replace it.
+    private @Nullable Instance<?, ?, ?> settled() {
+        return isBounded && !isLoading ? instance : null;
+    }
+
+    private void takeMissedSettings(Instance<?, ?, ?> running) {
+        MachineSettings settings = missed;
+        if (settings != null) {
+            missed = null;
+            running.configureAlone(settings, timeMicros());
         }
     }
 
