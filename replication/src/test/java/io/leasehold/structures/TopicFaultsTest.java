@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasehold.lease.AccessDeniedException;
-import io.leasehold.lease.AccessPolicy;
-import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NodeRestartedException;
-import io.leasehold.lease.Quota;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Relay;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Set;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -128,37 +128,58 @@ final class TopicFaultsTest {
         }
     }
 
+    @Test
+    void messagesBehindABatchInDoubtAreNeverSent() throws IOException {
+        try (TestCluster cluster = TestCluster.inMemory(1).startAll(); Relay relay = new Relay(cluster.node(0).port());
+                Leasehold far = TopicCostsTest.overTcp(relay.address())) {
+            RemoteTopic<Integer> near = news(cluster.connect()).open();
+            RemoteTopic<Integer> topic = news(far).timeout(Duration.ofSeconds(3)).open();
+            topic.publish(-2);
+            relay.hold();
+            // A full batch takes no further message.
+            CompletableFuture<Long> first = topic.async().publishAll(List.of(range(0, 4096)));
+            CompletableFuture<Long> behind = topic.async().publish(4096);
+
+            assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+            relay.restore();
+
+            assertThatThrownBy(behind::join).hasCauseInstanceOf(NodeUnavailableException.class);
+            topic.async().publish(-3).join();
+            TopicListener listener = new TopicListener(near, 0);
+            listener.subscription.catchUp();
+            assertThat(List.copyOf(listener.heard)).contains(-3).doesNotContain(4096, GAP).doesNotHaveDuplicates();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aReaderOnlySubscribes_andAQuotaRefusesUntilTheHistoryIsCut(int replicas) {
-        AccessPolicy policy = new AccessPolicy() {
-            @Override
-            public boolean allows(String principal, Target target, Set<AccessRight> rights) {
-                return !principal.equals("reader") || !rights.contains(AccessRight.WRITE);
-            }
-
-            @Override
-            public Quota quota(String principal) {
-                return principal.equals("shop") ? new Quota(4 << 20, 10, 1000) : Quota.UNLIMITED;
-            }
-        };
-        try (TestCluster cluster = TestCluster.durable(root, 1).options(options -> options.withPolicy(policy)).startAll()) {
-            TopicBuilder<byte[]> builder = cluster.connect(SessionOptions.defaults().withPrincipal("shop")).topic("news", Codec.BYTES);
+    void aReaderOnlySubscribes_andAtAQuotaTheHistoryMakesRoom(int replicas) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).options(options -> options.withPolicy(new ShopPolicy())).startAll()) {
+            Leasehold shop = cluster.connect(SessionOptions.defaults().withPrincipal("shop"));
+            TopicBuilder<byte[]> builder = shop.topic("news", Codec.BYTES);
             RemoteTopic<byte[]> topic = (replicas == 0 ? builder : builder.replicas(replicas)).historyBytes(1 << 30).open();
+            RemoteTopic<byte[]> small = (replicas == 0 ? shop.topic("small", Codec.BYTES) : shop.topic("small", Codec.BYTES).replicas(1))
+                    .open();
+            small.publish(new byte[1]);
             RemoteTopic<byte[]> reader =
                     cluster.connect(SessionOptions.defaults().withPrincipal("reader")).topic("news", Codec.BYTES).history(1).open();
-            AtomicInteger heard = new AtomicInteger();
-            Subscription reading = reader.subscribe(_ -> heard.incrementAndGet(), () -> { });
             assertThatThrownBy(() -> reader.publish(new byte[1])).isInstanceOf(AccessDeniedException.class);
-            assertThatThrownBy(() -> IntStream.range(0, 200).forEach(_ -> topic.publish(new byte[100_000])))
-                    .isInstanceOf(CapacityException.class);
-            reading.catchUp();
-            assertThat(heard.longValue()).isEqualTo(topic.size()).isGreaterThan(1);
+
+            List<Long> positions = IntStream.range(0, 200).mapToObj(_ -> topic.publish(new byte[100_000])).toList();
+
+            int kept = (int) topic.size();
+            assertThat(kept).isBetween(2, 100);
+            List<Long> heard = new CopyOnWriteArrayList<>();
+            reader.subscribeAfter(0, (_, position) -> heard.add(position), () -> heard.add((long) GAP)).catchUp();
+            assertThat(heard.removeFirst()).isEqualTo(GAP);
+            assertThat(heard).isEqualTo(positions.subList(200 - kept, 200));
+            assertThatThrownBy(() -> small.publish(new byte[1 << 20])).isInstanceOf(CapacityException.class);
+            assertThat(small.size()).isOne();
 
             builder.history(1).open().close();
             Await.until(TestCluster.LONG, "the quota has room again", () -> {
                 try {
-                    return topic.publish(new byte[100_000]) > 0;
+                    return small.publish(new byte[1 << 20]) > 0;
                 } catch (CapacityException _) {
                     return false;
                 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.leasehold.structures.internal.protocol.work.WorkOperation;
 import io.leasehold.structures.internal.replicated.protocol.Command;
+import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.GroupRequirements;
@@ -176,6 +177,15 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
         Map.of(new WorkOperation.Cancel(1), "09" + one, new WorkOperation.Reasons(List.of(2L)), "0a" + "00000001" + two,
                 new WorkOperation.Explain(settle, "t"), "08" + "06" + one + "00000001" + one + two + "0000000174")
                 .forEach((operation, hex) -> assertThat(HexFormat.of().formatHex(operation.encode())).isEqualTo(hex));
+    }
+
+    @Test
+    void anEditThatKeepsTheLifeHasTheRecordedBytes() {
+        Encoder out = new Encoder();
+        new Edit(BYTES, Edit.Condition.PRESENT, Edit.NOTHING, Edit.Action.WRITE, BYTES, Edit.PRESENT_LIFE, true).encode(out);
+        assertThat(HexFormat.of().formatHex(out.toBytes())).isEqualTo("000000020102" + "02" + "00000000" + "01" + "000000020102"
+                + "ffffffffffffffff" + "01");
+        assertThat(Edit.needCurrent(List.of(Decoder.read(out.toBytes(), Edit::decode)))).isTrue();
     }
 
     @Test

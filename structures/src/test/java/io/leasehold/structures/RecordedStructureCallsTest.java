@@ -360,4 +360,17 @@ final class RecordedStructureCallsTest {
                             .returns(declined.kind(), Declined::kind).returns(declined.lackingBytes(), Declined::lackingBytes);
                 });
     }
+
+    @Test
+    void aRemainingLifeIsToldAndKept() {
+        client.map("recorded", RAW, RAW).open();
+        expect("01 01 01" + CODEC + CODEC, "00" + SERVICE);
+        String life = "01 03" + SERVICE + "fa" + NO_TIME + KEY;
+        expect(life, "00" + NO_TIME + "ffffffffffffffff");
+        expect(change("03", "00000001 0a"), result("01", "00000000"));
+        expect(life, "00" + NO_TIME + FOR_EVER);
+        expect(update(NO_TIME + "01 03 0001800000000000" + KEY + "00000001 0b"), "00 01" + PLACE + "02" + LOCATION + "00000000");
+        expect(update(NO_TIME + "01 05 ffffffffffffffff" + KEY + "00000001 0c"), "00 01" + PLACE + "02" + LOCATION + "00000001 0b");
+        expect(life, "00 01" + PLACE + "0001 ............");
+    }
 }

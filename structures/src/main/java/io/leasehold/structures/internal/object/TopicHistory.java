@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// old position to a new message, and a reader whose position it does not have has met a gap.
 ///
 /// ```
-/// snapshot = messagesMax:i32 bytesMax:i64 microsMax:i64 now:i64 lead:i64 floor:i64 count:i32 (position:i64 micros:i64 bytes)*
+/// snapshot = messagesMax:i32 bytesMax:i64 microsMax:i64 now:i64 lead:i64 floor:i64 reserved:i64 count:i32 (position:i64 micros:i64 bytes)*
 /// ```
 public final class TopicHistory {
     private static final Retain DEFAULT = new Retain(1 << 16, 8 << 20, Long.MAX_VALUE);
@@ -36,6 +36,8 @@ public final class TopicHistory {
     private long bytes;
     /// The position of the last message that has left.
     private long floor;
+    /// What it took when its node began to refuse more. It keeps that room, or messages of varying lengths would wear the history down.
+    private long reservedBytes;
     private long nowMicros;
     /// How far its time is ahead of the host's, which may be earlier after a restore.
     private long leadMicros;
@@ -64,10 +66,43 @@ public final class TopicHistory {
     }
 
     long sizeBytes() {
+        return Math.max(reservedBytes, usedBytes());
+    }
+
+    private long usedBytes() {
         return bytes + (long) MESSAGE_BYTES * count;
     }
 
     void publish(long stamp, List<byte[]> messages) {
+        reservedBytes = 0;
+        append(stamp, messages);
+    }
+
+    /// As [#publish], within the memory that it has. Returns false, and changes nothing, if the messages alone need more.
+    boolean renew(long stamp, List<byte[]> messages) {
+        if (bytesToKeep(messages) > sizeBytes()) {
+            return false;
+        }
+        reservedBytes = sizeBytes();
+        append(stamp, messages);
+        return true;
+    }
+
+    /// What those of the messages take that the bounds would leave.
+    private long bytesToKeep(List<byte[]> messages) {
+        int kept = 0;
+        long keptBytes = 0;
+        for (byte[] message : messages.reversed()) {
+            if (kept == bounds.messages() || (kept > 0 && keptBytes + message.length > bounds.bytes())) {
+                break;
+            }
+            kept++;
+            keptBytes += message.length;
+        }
+        return keptBytes + (long) MESSAGE_BYTES * kept;
+    }
+
+    private void append(long stamp, List<byte[]> messages) {
         // The step stays random behind a publisher whose clock was ahead.
         long position = Math.max(stamp, last() + 1 + (stamp & ((1 << TopicOperation.RANDOM_BITS) - 1)));
         for (byte[] message : messages) {
@@ -100,6 +135,7 @@ public final class TopicHistory {
     void retain(Retain stated) {
         bounds = new Retain(stated.messages() == 0 ? bounds.messages() : stated.messages(),
                 stated.bytes() == 0 ? bounds.bytes() : stated.bytes(), stated.micros() == 0 ? bounds.micros() : stated.micros());
+        reservedBytes = 0;
         trim();
     }
 
@@ -116,13 +152,16 @@ public final class TopicHistory {
 
     /// The last message may exceed the bound in bytes, since no subscriber could get it otherwise.
     private void trim() {
-        while (count > bounds.messages() || (count > 1 && bytes > bounds.bytes())
+        while (count > bounds.messages() || (count > 1 && bytes > bounds.bytes()) || (reservedBytes > 0 && usedBytes() > reservedBytes)
                 || (count > 0 && nowMicros - at(0).micros > bounds.micros())) {
             floor = at(0).position;
             bytes -= at(0).bytes.length;
             ring[head] = null;
             head = (head + 1) & (ring.length - 1);
             count--;
+        }
+        if (count == 0) {
+            reservedBytes = 0;
         }
         if (ring.length > SLOTS_MIN && count < ring.length / 4) {
             resize(Math.max(SLOTS_MIN, 4 * Integer.highestOneBit(count)));
@@ -158,7 +197,7 @@ public final class TopicHistory {
 
     ObjectType.Snapshot capture() {
         byte[] header = new Encoder().i32(bounds.messages()).i64(bounds.bytes()).i64(bounds.micros()).i64(nowMicros).i64(leadMicros)
-                .i64(floor).i32(count).toBytes();
+                .i64(floor).i64(reservedBytes).i32(count).toBytes();
         Kept[] all = copy(count);
         return out -> {
             out.write(header);
@@ -183,10 +222,11 @@ public final class TopicHistory {
 
     static long sizeOf(DataInput in) throws IOException {
         long size = 0;
-        for (int left = new TopicHistory().readHeader(in); left > 0; left--) {
+        TopicHistory header = new TopicHistory();
+        for (int left = header.readHeader(in); left > 0; left--) {
             size += MESSAGE_BYTES + readMessage(in).bytes.length;
         }
-        return size;
+        return Math.max(header.reservedBytes, size);
     }
 
     /// Returns how many messages follow.
@@ -195,6 +235,7 @@ public final class TopicHistory {
         nowMicros = in.readLong();
         leadMicros = in.readLong();
         floor = in.readLong();
+        reservedBytes = in.readLong();
         return in.readInt();
     }
 

@@ -46,6 +46,8 @@ public final class TopicType implements Machine<TopicHistory, TopicOperation, by
                 history.publish(stamp, messages);
                 yield Longs.toByteArray(history.last());
             }
+            case TopicOperation.Renew(TopicOperation.Publish(long stamp, List<byte[]> messages)) ->
+                Longs.toByteArray(history.renew(stamp, messages) ? history.last() : TopicOperation.Renew.NO_ROOM);
             case TopicOperation.Read(long after, int bytesMax) -> history.read(after, bytesMax).encode();
             case TopicOperation.Retain stated -> {
                 history.retain(stated);

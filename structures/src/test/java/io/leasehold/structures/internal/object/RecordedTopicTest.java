@@ -38,8 +38,8 @@ final class RecordedTopicTest {
         assertRuns("02 0000000000000000 00000100", "0000000000001000 0000000000001001 01 00000000");
         assertRuns("02 0000000000001000 00000100", "0000000000001001 0000000000001001 00 00000001 0000000000001001 00000001 bb");
 
-        byte[] recorded = bytes("00000001 0000000000000100 0000000000000009 0000000000000005 0000000000000000 0000000000001000 00000001"
-                + " 0000000000001001 0000000000000005 00000001 bb");
+        byte[] recorded = bytes("00000001 0000000000000100 0000000000000009 0000000000000005 0000000000000000 0000000000001000"
+                + " 0000000000000000 00000001 0000000000001001 0000000000000005 00000001 bb");
         for (TopicHistory state : List.of(history, type.restore(new DataInputStream(new ByteArrayInputStream(recorded))))) {
             ByteArrayOutputStream written = new ByteArrayOutputStream();
             type.snapshot(state).writeTo(new DataOutputStream(written));
@@ -60,5 +60,23 @@ final class RecordedTopicTest {
         history.publish(1 << 20, List.of(new byte[0]));
         history.publish(7, List.of(new byte[0]));
         assertThat(history.last()).isEqualTo((1 << 20) + 8);
+    }
+
+    @Test
+    void aRenewalTakesNoMoreMemory_andKeepsItsRoomThroughShortMessagesAndSnapshots() throws IOException {
+        assertRuns("05 0000000000001000 00000001 00000001 aa", "ffffffffffffffff");
+        history.publish(0x400, List.of(new byte[1000]));
+        assertRuns("05 0000000000001000 00000001 00000001 aa", "0000000000001000");
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        type.snapshot(history).writeTo(new DataOutputStream(written));
+        TopicHistory restored = type.restore(new DataInputStream(new ByteArrayInputStream(written.toByteArray())));
+
+        assertThat(restored.renew(0, List.of(new byte[1001]))).isFalse();
+        assertThat(restored.renew(0, List.of(new byte[1000]))).isTrue();
+        assertThat(restored.count()).isOne();
+        assertThat(restored.sizeBytes()).isEqualTo(1000 + TopicHistory.MESSAGE_BYTES);
+
+        restored.retain(new TopicOperation.Retain(1, 0, 0));
+        assertThat(restored.renew(0, List.of(new byte[1000], new byte[1000]))).as("the bounds keep only the last").isTrue();
     }
 }

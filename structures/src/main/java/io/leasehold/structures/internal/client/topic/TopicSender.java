@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.topic;
 
 import com.google.common.primitives.Longs;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.structures.internal.client.async.AcceptedWork;
 import io.leasehold.structures.internal.client.async.AsyncOperation;
 import io.leasehold.structures.internal.client.async.AsyncWorkers;
@@ -50,7 +51,16 @@ public final class TopicSender {
         long micros = Math.clamp(TimeUnit.SECONDS.toMicros(now.getEpochSecond()) + TimeUnit.NANOSECONDS.toMicros(now.getNano()), 0,
                 (TopicOperation.STAMP_MAX >> TopicOperation.RANDOM_BITS) - 1);
         long stamp = (micros << TopicOperation.RANDOM_BITS) | machine.pacing().random().nextInt(1 << TopicOperation.RANDOM_BITS);
-        return Longs.fromByteArray(machine.apply(what, new TopicOperation.Publish(stamp, messages).encode(), false));
+        TopicOperation.Publish publish = new TopicOperation.Publish(stamp, messages);
+        try {
+            return Longs.fromByteArray(machine.apply(what, publish.encode(), false));
+        } catch (CapacityException full) {
+            long position = Longs.fromByteArray(machine.apply(what, new TopicOperation.Renew(publish).encode(), false));
+            if (position == TopicOperation.Renew.NO_ROOM) {
+                throw full;
+            }
+            return position;
+        }
     }
 
     /// As [#publish], but returns at once unless it `waitsForRoom`.

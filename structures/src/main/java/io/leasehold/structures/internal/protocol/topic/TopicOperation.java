@@ -17,6 +17,7 @@ import java.util.List;
 /// Read    = 2:u8 after:i64 bytesMax:i32              its result is a TopicPage
 /// Retain  = 3:u8 messages:i32 bytes:i64 micros:i64   0 keeps a bound; its result is that of Survey
 /// Survey  = 4:u8                                     its result is last:i64 messages:i64
+/// Renew   = 5:u8 stamp:i64 count:i32 bytes*          its result is that of Publish, or -1 if it has changed nothing
 /// ```
 public sealed interface TopicOperation extends MachineOperation {
     Codec<TopicOperation> CODEC = new ArrayCodec<>(Spec.TOPIC_TYPE.get(1), TopicOperation::encode, TopicOperation::decode);
@@ -39,6 +40,11 @@ public sealed interface TopicOperation extends MachineOperation {
             Preconditions.checkArgument(stamp >= 0 && stamp <= STAMP_MAX, "the publisher's clock is out of range");
             checkBatch(messages);
         }
+    }
+
+    /// Publishes without taking more memory: the oldest messages make room. It changes nothing if all of them would not make enough.
+    record Renew(Publish publish) implements TopicOperation {
+        public static final long NO_ROOM = -1;
     }
 
     /// Reads the messages behind a position. A page takes no further one after `bytesMax`.
@@ -84,6 +90,7 @@ public sealed interface TopicOperation extends MachineOperation {
                 case 2 -> new Read(in.i64(), in.i32());
                 case 3 -> new Retain(in.i32(), in.i64(), in.i64());
                 case 4 -> new Survey();
+                case 5 -> new Renew(new Publish(in.i64(), in.list(Decoder::bytes)));
                 default -> throw Decoder.unknown("operation of a topic", code);
             };
         });
@@ -97,6 +104,7 @@ public sealed interface TopicOperation extends MachineOperation {
             case Read(long after, int bytesMax) -> out.u8(2).i64(after).i32(bytesMax);
             case Retain(int messages, long bytes, long micros) -> out.u8(3).i32(messages).i64(bytes).i64(micros);
             case Survey _ -> out.u8(4);
+            case Renew(Publish(long stamp, List<byte[]> messages)) -> out.u8(5).i64(stamp).list(messages, Encoder::bytes);
         }).toBytes();
     }
 
