@@ -21,7 +21,7 @@ import java.util.function.ObjLongConsumer;
 
 /// Offers a topic to one [EventReader], as a log of events whose keys are the positions. Thread-safe.
 ///
-/// The log of a position counts the reader's gaps, since the positions before a gap and behind it may be of different histories.
+/// The log of a position counts the gaps that have set the reader back, since the positions behind those are of another history.
 public final class TopicSource implements EventSource, Share.Store {
     private static final int PAGE_BYTES = 256 << 10;
     /// The thread that applies a group's log copies such a page for each reader.
@@ -88,7 +88,8 @@ public final class TopicSource implements EventSource, Share.Store {
     }
 
     private static EventPage inLog(Position after, EventPage page) {
-        return new EventPage(new Position(after.log() + (page.isGap() ? 1 : 0), page.next().sequence()), page.remaining(), page.isGap(),
+        long next = page.next().sequence();
+        return new EventPage(new Position(after.log() + (next < after.sequence() ? 1 : 0), next), page.remaining(), page.isGap(),
                 page.events());
     }
 
