@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.AccessPolicy;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.PolicyFile;
 import io.leasehold.lease.SessionOptions;
@@ -197,6 +198,34 @@ final class RemoteElectionTest {
             b.awaitLeadership();
             assertThat(a.isLeader()).isFalse();
             assertThat(b.token()).isGreaterThan(a.token());
+            ElectionView<String> _ = awaitView(views, "b");
+        }
+    }
+
+    @Tag("system")
+    @Test
+    void holdersRefuseADrain_andGiveUpBeforeOthersBeginAfterADiscard() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(3).startAll()) {
+            Leasehold client = cluster.connect();
+            Participant a = open(client).join("a");
+            Permit permit = client.semaphore("s").permits(1).open().acquire();
+            List<ElectionView<String>> views = follow(open(cluster.connect()));
+            ElectionView<String> _ = awaitView(views, "a");
+            Leasehold other = cluster.connect();
+            CompletableFuture<Permit> next = other.semaphore("s").permits(1).timeout(LONG).open().async().acquire();
+            CompletableFuture<Boolean> overlaps = next.thenApply(_ -> permit.isHeld());
+            int node = client.session().roster().lockNode();
+
+            assertThatThrownBy(() -> cluster.operator(0, 1, 2).drain(node, false)).isInstanceOf(LeaseConflictException.class);
+            assertThat(List.of(a.isLeader(), permit.isHeld())).containsOnly(true);
+            cluster.kill(node);
+            cluster.operator(0, 1, 2).drain(node, true);
+
+            Participant b = other.election("e", Codec.UTF_8).timeout(LONG).open().join("b");
+            b.awaitLeadership();
+            assertThat(List.of(a.isLeader(), overlaps.get())).containsOnly(false);
+            assertThat(b.token()).isGreaterThan(a.token());
+            assertThat(next.get().token()).isGreaterThan(permit.token());
             ElectionView<String> _ = awaitView(views, "b");
         }
     }
