@@ -52,6 +52,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -418,6 +419,8 @@ final class TimedCallsContractTest {
             } finally {
                 cluster.nodes().forEach(node -> node.heal());
             }
+            // The polls that waited to be told may have left a further element in doubt.
+            Optional.ofNullable(catchThrowable(told::close)).ifPresent(e -> assertThat(e).isInstanceOf(OutcomeUnknownException.class));
             late.close();
             assertThat(List.copyOf(client.queue("late", Codec.INT).timeout(HOUR).open())).containsExactly(1);
         }

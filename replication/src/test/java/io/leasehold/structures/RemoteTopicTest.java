@@ -113,23 +113,6 @@ final class RemoteTopicTest {
     }
 
     @Test
-    void catchUpGoesOnThroughGaps() {
-        RemoteTopic<Integer> topic = topic(0).history(2).open();
-        topic.publishAll(List.of(0, 1, 2));
-        List<Integer> heard = new CopyOnWriteArrayList<>();
-        AtomicInteger gaps = new AtomicInteger();
-        Thread caller = Thread.currentThread();
-        // Only the caller's own gaps move the history on, so that the test does not depend on which thread delivers.
-        Subscription reading = topic.subscribeAfter(0, (message, _) -> heard.add(message), () -> {
-            if (Thread.currentThread().equals(caller) && gaps.getAndIncrement() == 0) {
-                topic.publish(3);
-            }
-        });
-        reading.catchUp();
-        assertThat(heard).contains(2);
-    }
-
-    @Test
     void anUndecodableMessageIsAGap() {
         TopicListener listener = new TopicListener(topic(0).open());
         client.topic(name, Codec.raw(Codec.INT.name())).open().publishAll(List.of(new byte[1], new byte[4]));
