@@ -74,6 +74,12 @@ record ContractRow(String type, Backing backing, String setting, Opening opening
                     lock.unlock();
                 }
             });
+        }), new ContractRow("semaphore", backing, "SemaphoreBuilder.timeout", (client, name, _) -> {
+            RemoteSemaphore semaphore = client.semaphore(name).permits(100).open();
+            return new Opened(semaphore, () -> semaphore.tryAcquire().close());
+        }), new ContractRow("election", backing, "ElectionBuilder.timeout", (client, name, codec) -> {
+            var election = client.election(name, codec).open();
+            return new Opened(election, () -> election.join(newValue()).close());
         })), Stream.concat(machines(backing), replicates ? replicatedOnly() : unreplicatedOnly(backing)));
     }
 

@@ -134,9 +134,9 @@ final class StructureContractTest {
         return ContractRow.all();
     }
 
-    /// The handles of a lock outlive its destruction, and an arena has one opener. Neither shares the names of the other kinds.
+    /// The handles of holds outlive a destruction, and an arena has one opener. None shares the names of the other kinds.
     static Stream<ContractRow> sharedRows() {
-        return rows().filter(row -> !row.is("lock", "arena", "replicated-arena"));
+        return rows().filter(row -> !row.is("lock", "semaphore", "election", "arena", "replicated-arena"));
     }
 
     static Stream<ContractRow> rowsWithCodecs() {
@@ -173,15 +173,22 @@ final class StructureContractTest {
             opened.write().run();
             if (row.is("lock")) {
                 client.lock(name).lock();
+            } else if (opened.handle() instanceof RemoteSemaphore semaphore) {
+                assertThat(semaphore.tryAcquire()).isNotNull();
+            } else if (row.is("election")) {
+                client.election(name, Codec.INT).open().join(1).awaitLeadership();
             } else if (row.is("arena", "replicated-arena")) {
                 opened.handle().close();
             }
             StructureInfo info = client.describe(name).orElseThrow();
             assertThat(info.type()).isEqualTo(row.type());
-            assertThat(info.kind()).hasToString(Map.of("flag", "other", "cache", "other", "work-queue", "other", "arena", "memory",
-                    "priority-queue", "object", "graph", "object", "replicated-arena", "object", "topic", "object",
-                    "rate-limiter", "object")
-                    .getOrDefault(row.type(), row.type()));
+            assertThat(info.kind()).hasToString(switch (row.type()) {
+                case "flag", "cache", "work-queue" -> "other";
+                case "arena" -> "memory";
+                case "priority-queue", "graph", "replicated-arena", "topic", "rate-limiter" -> "object";
+                case "semaphore", "election" -> "lock";
+                default -> row.type();
+            });
             assertThat(info.replicas()).isEqualTo(row.backing() == Backing.REPLICATED ? 1 : 0);
             assertThat(info.parts().isEmpty()).isNotEqualTo(row.is("arena"));
             assertThat(client.list()).filteredOn(one -> one.name().equals(name)).map(StructureInfo::type).containsExactly(row.type());
@@ -206,6 +213,10 @@ final class StructureContractTest {
             }
             if (row.is("lock")) {
                 assertThat(client.lock(name).tryLock(1, TimeUnit.MINUTES)).isTrue();
+                return;
+            }
+            if (row.is("semaphore", "election")) {
+                assertThat(client.describe(name)).as("an idle name").isEmpty();
                 return;
             }
             List<String> parts = client.describe(name).orElseThrow().parts();

@@ -474,8 +474,9 @@ public final class Leasehold implements AutoCloseable {
         private int holdTermMillis = LockRequest.TERM_MILLIS;
         private @Nullable Integer defaultReplicas;
         private String memberAddress = "";
-        private NodeOptions memberOptions = NodeOptions.ofMemory(EMBEDDED_BYTES);
-        private NodeSettings memberSettings = NodeSettings.DEFAULTS;
+        // Their defaults would load a node's classes in each client.
+        private @Nullable NodeOptions memberOptions;
+        private @Nullable NodeSettings memberSettings;
         private boolean replacesLostMember;
 
         private Builder() {
@@ -582,10 +583,11 @@ public final class Leasehold implements AutoCloseable {
             int size = cluster.members().size();
             int replicas = Objects.requireNonNullElse(defaultReplicas, Math.min(MEMBER_REPLICAS, size));
             Preconditions.checkArgument(replicas <= size, "%s replicas need as many members, and the list has %s", replicas, size);
-            Preconditions.checkArgument(token == null || tls.isEnabled() || memberSettings.tls().isEnabled(),
+            NodeOptions node = Objects.requireNonNullElseGet(memberOptions, () -> NodeOptions.ofMemory(EMBEDDED_BYTES));
+            NodeSettings settings = Objects.requireNonNullElse(memberSettings, NodeSettings.DEFAULTS);
+            Preconditions.checkArgument(token == null || tls.isEnabled() || settings.tls().isEnabled(),
                     "a token travels only with TLS, for which an embedded member needs a certificate");
-            DurableNode.Embedded durable =
-                    DurableNode.embed(memberOptions, memberSettings, tls, data, members, memberAddress, replacesLostMember);
+            DurableNode.Embedded durable = DurableNode.embed(node, settings, tls, data, members, memberAddress, replacesLostMember);
             EmbeddedMember member = EmbeddedMember.watching(durable, SystemSources.PACING);
             return start((chosen, secured) -> Session.connectAhead(cluster, chosen, secured), cluster, durable::close, member, replicas);
         }

@@ -69,7 +69,8 @@ final class RecordedStructureCallsTest {
         String micros = "0000000000000100";
         String claim = "000102030405060708090a0b0c0d0e0f 0000000000000001";
 
-        assertThat(call.apply(micros + "01" + claim + KEY + "00000001 00001194 00")).isEqualTo("0001" + micros + "00001194");
+        assertThat(call.apply(micros + "01" + claim + "00" + KEY + "00000001 00001194 00 00000000 00"))
+                .isEqualTo("0001" + micros + "00001194");
         assertThat(call.apply(micros + "02" + claim)).isEqualTo("000500000000");
         assertThat(call.apply(micros + "7f")).startsWith("04");
     }

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// @param setting see [TimeLimit]
 /// @param waits whether it waits for a group that has lost its majority, as long as it is not in doubt
 public record RetryDeadline(String what, String setting, Pacing pacing, long startNanos, long timeoutNanos, boolean waits) {
+    private static final String GAVE_UP = " gave up after ";
+
     public long elapsedNanos() {
         return pacing.clock().getAsLong() - startNanos;
     }
@@ -63,6 +65,10 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
         if (last instanceof NodeUnavailableException && Rejections.isOfCredentials(last)) {
             return lockedOut(last);
         }
+        // An inner step may have given up at this same deadline.
+        if (why.startsWith(what + GAVE_UP) && why.contains(", or raise " + setting)) {
+            return last;
+        }
         return last instanceof LeaseConflictException ? conflict(why, last)
                 : unavailable((Rejections.isOfCapacity(last) ? "its node has no room for it: " : "its node is unreachable: ") + why, last);
     }
@@ -78,7 +84,7 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
     }
 
     private String gaveUp(String why) {
-        return what + " gave up after " + elapsedNanos() / 1_000_000 + " ms and had no effect; try again"
+        return what + GAVE_UP + elapsedNanos() / 1_000_000 + " ms and had no effect; try again"
                 + (setting.isEmpty() || !isOver() ? "" : ", or raise " + setting) + ". The cause: " + why;
     }
 }
