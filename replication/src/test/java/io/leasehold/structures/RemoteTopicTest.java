@@ -113,6 +113,18 @@ final class RemoteTopicTest {
     }
 
     @Test
+    void manyClientsGetEachMessage_whileTheNodeRestsBetweenItsResponses() {
+        RemoteTopic<Integer> topic = topic(0).open();
+        List<TopicListener> all = IntStream.range(0, 6)
+                .mapToObj(_ -> new TopicListener(cluster.connect().topic(name, Codec.INT).open())).toList();
+        for (int end = 100; end <= 500; end += 100) {
+            IntStream.range(end - 100, end).forEach(topic::publish);
+            Integer[] published = range(0, end);
+            all.forEach(listener -> listener.expect(published));
+        }
+    }
+
+    @Test
     void anUndecodableMessageIsAGap() {
         TopicListener listener = new TopicListener(topic(0).open());
         client.topic(name, Codec.raw(Codec.INT.name())).open().publishAll(List.of(new byte[1], new byte[4]));

@@ -3,6 +3,8 @@ package io.leasehold.structures.internal.node.machine;
 import io.leasehold.lease.internal.parking.ParkedRequests;
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.rdma.internal.shared.Threads;
+import io.leasehold.rdma.internal.shared.Timer;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import java.nio.ByteBuffer;
@@ -10,35 +12,51 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /// Holds the queries that wait for the [progress][io.leasehold.structures.internal.object.Machine#progress] of an unreplicated machine.
 /// The thread that makes it writes their responses, and equal queries share one. Only the engine uses it.
+///
+/// A response and the next query cost the node more than a write. After it has responded to many, it therefore *rests* for about as long
+/// as they keep it busy. Writes go on meanwhile, and one response to each carries them all.
 final class ParkedQueries {
     private static final List<Boolean> ALL = List.of(true);
     private static final byte[] ASK_AGAIN = MachineService.responseOf(new NodeAnswer.Unsure());
+    private static final Timer TIMER = Threads.timer("leasehold-query-timer");
+    /// A rest for fewer queries would be shorter than a timer can keep.
+    private static final int MANY = 4;
+    private static final long REST_NANOS_PER_QUERY = 25_000;
+    private static final long REST_NANOS_MAX = 1_000_000;
 
     private final ResidentMemory memory;
     private final VolatileMachine machine;
-    private final ParkedRequests<Boolean, ByteBuffer, byte[]> parked = new ParkedRequests<>();
+    private final ParkedRequests<Boolean, Query, byte[]> parked = new ParkedRequests<>();
     private final Runnable completion = this::complete;
-    /// What all that wait have seen.
+    /// What all that wait have seen, unless a rest is about to end.
     private long progress;
+    private long restEndNanos;
+    private volatile boolean isRestEnding;
+
+    private record Query(long seen, ByteBuffer bytes) {
+    }
 
     ParkedQueries(ResidentMemory memory, VolatileMachine machine) {
         this.memory = memory;
         this.machine = machine;
+        restEndNanos = memory.nanos();
     }
 
-    /// Returns the response to a query as soon as the machine's progress is not `seen`.
+    /// Returns the response to a query once the machine's progress is not `seen`.
     CompletableFuture<byte[]> park(long seen, byte[] query, long waitNanos) {
         if (!machine.isBounded || query.length > StructureCalls.ENTRY_BYTES_MAX) {
             throw new Declined("the machine has no such query that waits");
         }
-        if (seen != machine.progress()) {
+        if (seen == machine.progress()) {
+            progress = seen;
+        } else if (!waitsForRest()) {
             return CompletableFuture.completedFuture(respond(query));
         }
-        progress = seen;
-        return parked.park(ByteBuffer.wrap(query), ALL, waitNanos, ASK_AGAIN);
+        return parked.park(new Query(seen, ByteBuffer.wrap(query)), ALL, waitNanos, ASK_AGAIN);
     }
 
     private byte[] respond(byte[] query) {
@@ -47,16 +65,50 @@ final class ParkedQueries {
 
     /// Follows each call that may have changed the machine, begun to restore it, or moved it away.
     void noteChange() {
-        if (!parked.isEmpty() && machine.progress() != progress) {
+        if (!parked.isEmpty() && machine.progress() != progress && !waitsForRest()) {
             memory.whenDone(completion);
         }
     }
 
+    /// Returns whether it rests, and if so has the end of the rest complete the queries.
+    private boolean waitsForRest() {
+        long leftNanos = restEndNanos - memory.nanos();
+        if (leftNanos > 0 && !isRestEnding) {
+            isRestEnding = true;
+            endRestAfter(leftNanos);
+        }
+        return leftNanos > 0;
+    }
+
+    private void endRestAfter(long nanos) {
+        Future<?> _ = TIMER.after(nanos, () -> {
+            if (!memory.chores().run(this::endRest)) {
+                isRestEnding = false;
+                if (!parked.isEmpty()) {
+                    endRestAfter(REST_NANOS_MAX);
+                }
+            }
+        });
+    }
+
+    private void endRest() {
+        isRestEnding = false;
+        memory.whenDone(completion);
+    }
+
     @SuppressWarnings("ByteBufferBackingArray") // Each wraps a whole array.
     private void complete() {
+        progress = machine.progress();
         Map<ByteBuffer, byte[]> responses = new HashMap<>();
-        for (ParkedRequests.Parked<ByteBuffer, byte[]> one : parked.under(true)) {
-            one.response().complete(responses.computeIfAbsent(one.request(), query -> respond(query.array())));
+        int count = 0;
+        for (ParkedRequests.Parked<Query, byte[]> one : parked.under(true)) {
+            if (one.request().seen != progress) {
+                one.response().complete(responses.computeIfAbsent(one.request().bytes, query -> respond(query.array())));
+                count++;
+            }
+        }
+        if (count >= MANY) {
+            restEndNanos = memory.nanos() + Math.min(count * REST_NANOS_PER_QUERY, REST_NANOS_MAX);
         }
     }
 }
