@@ -204,6 +204,29 @@ final class RemoteElectionTest {
 
     @Tag("system")
     @Test
+    void aDrainMovesAnElection_whoseLeaderGivesUpBeforeTheNextNodeHasOne() throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(3).startAll()) {
+            Leasehold client = cluster.connect();
+            Participant a = open(client).join("a");
+            Participant b = cluster.connect().election("e", Codec.UTF_8).rejoinWhenLost().open().join("b");
+            CompletableFuture<Boolean> overlaps = b.whenLeader().thenApply(_ -> a.isLeader());
+            List<ElectionView<String>> views = follow(open(cluster.connect()));
+            ElectionView<String> before = awaitView(views, "a", "b");
+            int node = client.session().roster().lockNode();
+
+            cluster.operator(0, 1, 2).drain(node, false);
+            assertThat(a.isLeader()).isFalse();
+            cluster.kill(node);
+
+            assertThat(overlaps).succeedsWithin(LONG).isEqualTo(false);
+            assertThat(a.whenLost()).succeedsWithin(LONG);
+            assertThat(b.token()).isGreaterThan(a.token());
+            assertThat(awaitView(views, "b").number()).isGreaterThan(before.number());
+        }
+    }
+
+    @Tag("system")
+    @Test
     void holdersRefuseADrain_andGiveUpBeforeOthersBeginAfterADiscard() throws Exception {
         try (TestCluster cluster = TestCluster.inMemory(3).startAll()) {
             Leasehold client = cluster.connect();

@@ -48,6 +48,10 @@ public interface ResidentHolds {
 
     boolean hasClaimsOf(Client caller);
 
+    /// Says that the node wants to leave its cluster. A participant never ends by itself, so if only those are left, the machine expels
+    /// them, and for a while takes no others.
+    void dismissParticipants();
+
     /// Whether nothing is left that needs [#advance].
     boolean isIdle();
 

@@ -147,11 +147,15 @@ public final class HoldDesk {
     ///
     /// The next node may know nothing of the holders that this one is waiting out.
     public synchronized boolean tryRetire() {
-        boolean isIdle = !time.isInGrace() && !time.isInSuccession() && ofCluster.machine.isIdle();
-        if (isIdle) {
-            ofCluster.setStanding(false, ofCluster.hasPeers());
+        if (time.isInGrace() || time.isInSuccession()) {
+            return false;
         }
-        return isIdle;
+        if (!ofCluster.machine.isIdle()) {
+            ofCluster.machine.dismissParticipants();
+            return false;
+        }
+        ofCluster.setStanding(false, ofCluster.hasPeers());
+        return true;
     }
 
     /// The sessions that have begun to use the node's own locks since the last call.

@@ -57,6 +57,10 @@ final class NoHolds implements ResidentHolds {
     }
 
     @Override
+    public void dismissParticipants() {
+    }
+
+    @Override
     public boolean isIdle() {
         return true;
     }

@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,8 @@ public final class VolatileHolds implements ResidentHolds {
     private static final int WATCH_MILLIS_MAX = 60_000;
     /// An observer's right is checked with each request.
     private static final int LOOK_MILLIS_MAX = 1000;
+    /// A drain asks again well within this time.
+    private static final long DISMISSAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Host host;
     private final Holds holds = new Holds();
@@ -46,6 +49,7 @@ public final class VolatileHolds implements ResidentHolds {
     /// The elections whose views have changed.
     private final Set<String> renumbered = new LinkedHashSet<>();
     private long clientMicros;
+    private OptionalLong dismissedNanos = OptionalLong.empty();
 
     private record Watcher(String principal, long after) {
     }
@@ -157,6 +161,10 @@ public final class VolatileHolds implements ResidentHolds {
         if (!request.waits() && host.isInGrace() && holds.rowsOf(request.name()).findAny().isEmpty()) {
             return refusal(HoldCalls.UNDECIDED, "it waits for holders from before a restart or a discard");
         }
+        if (dismissedNanos.isPresent() && isOfElection(request.name())
+                && host.listenedNanos() - dismissedNanos.getAsLong() < DISMISSAL_NANOS) {
+            return refusal(HoldCalls.UNDECIDED, "it is leaving its cluster");
+        }
         HoldResponse response =
                 holds.acquire(request.withTerm(host.approve(request.termMillis())), caller.principal(), caller.claimsMax(), change);
         if (response instanceof HoldResponse.Held || response instanceof HoldResponse.Queued) {
@@ -247,6 +255,20 @@ public final class VolatileHolds implements ResidentHolds {
             holds.revoke(rows, change);
             settle();
         }
+    }
+
+    @Override
+    public void dismissParticipants() {
+        List<Holds.Row> rows = holds.rows().toList();
+        if (rows.stream().allMatch(row -> isOfElection(row.name()))) {
+            dismissedNanos = OptionalLong.of(host.listenedNanos());
+            holds.revoke(rows, change);
+            settle();
+        }
+    }
+
+    private static boolean isOfElection(String name) {
+        return HoldKind.of(name) == HoldKind.ELECTION;
     }
 
     private Client callerOf(Holds.Row row) {
