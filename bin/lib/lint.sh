@@ -19,7 +19,8 @@ start_lint() {
   local own all
   mvn -B -ntp -q test-compile -Dmaven.main.skip -Dmaven.test.skip -Dmaven.resources.skip -Denforcer.skip
   own=$(libraries_of "$lint_module")
-  all=$(libraries_of "$lint_module" "$root"/* "$root"/integrations/* "$root"/verification/*)
+  # The client of etcd, in the benchmarks, brings an older Vert.x.
+  all=$(libraries_of "$lint_module" "$root/integrations/vertx" "$root"/* "$root"/integrations/* "$root"/verification/*)
   rm -rf "$lint_work"
   mkdir -p "$lint_work"
   (cd "$root" && find . -name '*.java' | cut -c 3- | sort >"$lint_work/sources")
