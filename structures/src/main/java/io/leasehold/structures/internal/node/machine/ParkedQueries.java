@@ -17,15 +17,16 @@ import java.util.concurrent.Future;
 /// Holds the queries that wait for the [progress][io.leasehold.structures.internal.object.Machine#progress] of an unreplicated machine.
 /// The thread that makes it writes their responses, and equal queries share one. Only the engine uses it.
 ///
-/// A response and the next query cost the node more than a write. After it has responded to many, it therefore *rests* for about as long
-/// as they keep it busy. Writes go on meanwhile, and one response to each carries them all.
+/// A response and the next query cost the node more than a write. After it has responded to many, it therefore *rests* for up to a
+/// millisecond. Writes go on meanwhile, and one response to each carries them all.
 final class ParkedQueries {
     private static final List<Boolean> ALL = List.of(true);
     private static final byte[] ASK_AGAIN = MachineService.responseOf(new NodeAnswer.Unsure());
     private static final Timer TIMER = Threads.timer("leasehold-query-timer");
     /// A rest for fewer queries would be shorter than a timer can keep.
     private static final int MANY = 4;
-    private static final long REST_NANOS_PER_QUERY = 25_000;
+    /// A response and the next query take about half of this on both sides, so they get at most half of the time.
+    private static final long REST_NANOS_PER_QUERY = 70_000;
     private static final long REST_NANOS_MAX = 1_000_000;
 
     private final ResidentMemory memory;
