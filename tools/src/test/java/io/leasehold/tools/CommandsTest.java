@@ -71,11 +71,13 @@ final class CommandsTest {
 
     @Test
     void aTopicIsPublishedToWatchedDumpedAndDestroyed(@TempDir Path directory) {
-        var topic = client.topic("news", Codec.UTF_8).history(2).open();
+        var topic = client.topic("news", Codec.UTF_8).open();
         CompletableFuture<String> watched =
                 CompletableFuture.supplyAsync(() -> shell.ok("watch", "--limit", 1, "news"), Thread.ofPlatform()::start);
         Await.until(Duration.ofMinutes(1), "the command has printed a message", () -> topic.publish("early") > 0 && watched.isDone());
         assertThat(watched.join()).isEqualTo("published\tearly");
+        // So short a history could have overtaken the command.
+        client.topic("news", Codec.UTF_8).history(2).open().close();
         long before = topic.publish("first");
         assertThat(shell.ok("push", "news", "second")).isEqualTo(String.valueOf(topic.lastPosition()));
         assertThat(shell.ok("ls")).containsPattern("news +topic");
