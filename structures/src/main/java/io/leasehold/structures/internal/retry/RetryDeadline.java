@@ -1,11 +1,13 @@
 package io.leasehold.structures.internal.retry;
 
+import com.google.common.collect.MapMaker;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import java.time.Duration;
+import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
 /// Says when an operation gives up, and creates the exceptions that report it.
@@ -14,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param setting see [TimeLimit]
 /// @param waits whether it waits for a group that has lost its majority, as long as it is not in doubt
 public record RetryDeadline(String what, String setting, Pacing pacing, long startNanos, long timeoutNanos, boolean waits) {
-    private static final String GAVE_UP = " gave up after ";
+    /// When the operation began that each failure has ended. The failures are sealed public types, and so cannot say it themselves.
+    private static final ConcurrentMap<LeaseException, Long> STARTS = new MapMaker().weakKeys().makeMap();
 
     public long elapsedNanos() {
         return pacing.clock().getAsLong() - startNanos;
@@ -51,12 +54,19 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
 
     /// The failure of an operation that no node has served.
     public NodeUnavailableException unavailable(String why, @Nullable Throwable cause) {
-        return NodeUnavailableException.of(gaveUp(why), cause);
+        return ending(NodeUnavailableException.of(gaveUp(why), cause));
     }
 
     /// The failure of an operation that others have kept from finishing.
     public LeaseConflictException conflict(String why, @Nullable Throwable cause) {
-        return LeaseConflictException.of(gaveUp(why), cause);
+        return ending(LeaseConflictException.of(gaveUp(why), cause));
+    }
+
+    private <E extends LeaseException> E ending(E failure) {
+        if (isOver()) {
+            STARTS.put(failure, startNanos);
+        }
+        return failure;
     }
 
     /// The failure of an operation whose last attempt has met a conflict or an outage.
@@ -66,7 +76,7 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
             return lockedOut(last);
         }
         // An inner step may have given up at this same deadline.
-        if (why.startsWith(what + GAVE_UP) && why.contains(", or raise " + setting)) {
+        if (Long.valueOf(startNanos).equals(STARTS.get(last))) {
             return last;
         }
         return last instanceof LeaseConflictException ? conflict(why, last)
@@ -84,7 +94,7 @@ public record RetryDeadline(String what, String setting, Pacing pacing, long sta
     }
 
     private String gaveUp(String why) {
-        return what + GAVE_UP + elapsedNanos() / 1_000_000 + " ms and had no effect; try again"
+        return what + " gave up after " + elapsedNanos() / 1_000_000 + " ms and had no effect; try again"
                 + (setting.isEmpty() || !isOver() ? "" : ", or raise " + setting) + ". The cause: " + why;
     }
 }

@@ -33,6 +33,16 @@ final class RetryBudgetTest {
     }
 
     @Test
+    void aFailureAtTheSameDeadlineIsReportedOnce() {
+        RetryDeadline first = limit.start(new SystemSources(nanos::get, new Random(0)), "put");
+        nanos.set(TIMEOUT.toNanos() + 1);
+        LeaseConflictException inner = first.conflict("it is busy", null);
+
+        assertThat(first.waiting(false).giveUp(inner)).isSameAs(inner);
+        assertThat(first.startedAt(-5).giveUp(inner)).as("an operation around it").hasCause(inner);
+    }
+
+    @Test
     void fourRestartsAndFourLostRacesOutliveTheTimeout() {
         nanos.set(TIMEOUT.toNanos() + 1);
         for (int i = 0; i < 4; i++) {
