@@ -43,7 +43,7 @@ final class MachineService implements Service {
         this.format = format;
         this.machine = machine;
         tickets = new Tickets(memory);
-        queries = new ParkedQueries(memory, machine);
+        queries = new ParkedQueries(memory, machine::progress, query -> responseOf(machine.runHere(query, false)));
         seal = new MoveSeal(memory::nanos);
         timer = new MachineTimer(memory, machine, () -> {
             publish();
@@ -209,6 +209,9 @@ final class MachineService implements Service {
         byte verb = call.get();
         if (verb == MachineCalls.FOLLOW) {
             seal.admit(false);
+            if (!machine.isBounded || call.remaining() > Long.BYTES + StructureCalls.ENTRY_BYTES_MAX) {
+                throw new Declined("the machine has no such query that waits");
+            }
             return queries.park(call.getLong(), restOf(call), waitNanos);
         }
         if (verb != MachineCalls.AWAIT && verb != MachineCalls.EXPECT) {

@@ -1,11 +1,9 @@
 package io.leasehold.structures.internal.node.machine;
 
 import io.leasehold.lease.internal.parking.ParkedRequests;
-import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Timer;
-import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -13,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /// Holds the queries that wait for the [progress][io.leasehold.structures.internal.object.Machine#progress] of an unreplicated machine.
 /// The thread that makes it writes their responses, and equal queries share one. Only the engine uses it.
@@ -30,7 +30,8 @@ final class ParkedQueries {
     private static final long REST_NANOS_MAX = 1_000_000;
 
     private final ResidentMemory memory;
-    private final VolatileMachine machine;
+    private final LongSupplier machineProgress;
+    private final UnaryOperator<byte[]> responder;
     private final ParkedRequests<Boolean, Query, byte[]> parked = new ParkedRequests<>();
     private final Runnable completion = this::complete;
     /// What all that wait have seen, unless a rest is about to end.
@@ -41,32 +42,27 @@ final class ParkedQueries {
     private record Query(long seen, ByteBuffer bytes) {
     }
 
-    ParkedQueries(ResidentMemory memory, VolatileMachine machine) {
+    /// @param responder runs a query, and returns the response
+    ParkedQueries(ResidentMemory memory, LongSupplier machineProgress, UnaryOperator<byte[]> responder) {
         this.memory = memory;
-        this.machine = machine;
+        this.machineProgress = machineProgress;
+        this.responder = responder;
         restEndNanos = memory.nanos();
     }
 
     /// Returns the response to a query once the machine's progress is not `seen`.
     CompletableFuture<byte[]> park(long seen, byte[] query, long waitNanos) {
-        if (!machine.isBounded || query.length > StructureCalls.ENTRY_BYTES_MAX) {
-            throw new Declined("the machine has no such query that waits");
-        }
-        if (seen == machine.progress()) {
+        if (seen == machineProgress.getAsLong()) {
             progress = seen;
         } else if (!waitsForRest()) {
-            return CompletableFuture.completedFuture(respond(query));
+            return CompletableFuture.completedFuture(responder.apply(query));
         }
         return parked.park(new Query(seen, ByteBuffer.wrap(query)), ALL, waitNanos, ASK_AGAIN);
     }
 
-    private byte[] respond(byte[] query) {
-        return MachineService.responseOf(machine.runHere(query, false));
-    }
-
     /// Follows each call that may have changed the machine, begun to restore it, or moved it away.
     void noteChange() {
-        if (!parked.isEmpty() && machine.progress() != progress && !waitsForRest()) {
+        if (!parked.isEmpty() && machineProgress.getAsLong() != progress && !waitsForRest()) {
             memory.whenDone(completion);
         }
     }
@@ -99,12 +95,12 @@ final class ParkedQueries {
 
     @SuppressWarnings("ByteBufferBackingArray") // Each wraps a whole array.
     private void complete() {
-        progress = machine.progress();
+        progress = machineProgress.getAsLong();
         Map<ByteBuffer, byte[]> responses = new HashMap<>();
         int count = 0;
         for (ParkedRequests.Parked<Query, byte[]> one : parked.under(true)) {
             if (one.request().seen != progress) {
-                one.response().complete(responses.computeIfAbsent(one.request().bytes, query -> respond(query.array())));
+                one.response().complete(responses.computeIfAbsent(one.request().bytes, query -> responder.apply(query.array())));
                 count++;
             }
         }
