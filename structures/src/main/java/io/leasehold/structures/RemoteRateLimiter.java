@@ -19,6 +19,7 @@ import io.leasehold.structures.internal.object.Stamp;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -239,11 +240,13 @@ public final class RemoteRateLimiter<K> implements RemoteStructure {
     }
 
     private Decision decide(RateOperation asked) {
+        RetryDeadline deadline = store.get().begin("asking for permits");
         List<Long> result;
         try {
             result = object.apply(asked);
         } catch (CapacityException full) {
-            result = object.apply(new RateOperation(Stamp.NONE, Verb.ACQUIRE_KNOWN, asked.key(), asked.permits()));
+            result = MachineStore.within(deadline,
+                    () -> object.apply(new RateOperation(Stamp.NONE, Verb.ACQUIRE_KNOWN, asked.key(), asked.permits())));
             if (result.get(1) == Verb.UNKNOWN) {
                 throw full;
             }

@@ -3,6 +3,7 @@ package io.leasehold.structures.internal.object;
 import com.google.common.base.Preconditions;
 import io.leasehold.structures.ObjectType;
 import io.leasehold.structures.internal.protocol.topic.TopicOperation;
+import io.leasehold.structures.internal.protocol.topic.TopicOperation.Publish;
 import io.leasehold.structures.internal.protocol.topic.TopicOperation.Retain;
 import io.leasehold.structures.internal.protocol.topic.TopicPage;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
@@ -16,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// Keeps the latest messages of a topic. It knows no reader, so none can stall a publisher or make it grow. Not thread-safe.
 ///
 /// Positions grow, and come from the publishers' clocks and random bits. A topic that is restored or created again thus does not give an
-/// old position to a new message, and a reader whose position it does not have has met a gap.
+/// old position to a new message, and a reader whose position it does not have has met a gap. Positions that are ahead of those clocks lie
+/// close together, and could repeat after a restore. So each run of a driver then begins with a long random step.
 ///
 /// ```
-/// snapshot = messagesMax:i32 bytesMax:i64 microsMax:i64 now:i64 lead:i64 floor:i64 reserved:i64 count:i32 (position:i64 micros:i64 bytes)*
+/// snapshot = messagesMax:i32 bytesMax:i64 microsMax:i64 now:i64 lead:i64 floor:i64 reserved:i64 run:i64 count:i32 message*
+/// message  = position:i64 micros:i64 bytes
 /// ```
 public final class TopicHistory {
     private static final Retain DEFAULT = new Retain(1 << 16, 8 << 20, Long.MAX_VALUE);
@@ -28,6 +31,8 @@ public final class TopicHistory {
     private static final int SLOTS_MIN = 4;
     /// Old messages leave in steps of this length, since each step of a replicated topic is an entry of its log.
     private static final long STEP_MICROS = 1_000_000;
+    /// A run's first step is up to about a minute of a publisher's clock.
+    private static final int RUN_STEP_BITS = 36;
 
     private Retain bounds = DEFAULT;
     private @Nullable Kept[] ring = new Kept[SLOTS_MIN];
@@ -41,6 +46,8 @@ public final class TopicHistory {
     private long nowMicros;
     /// How far its time is ahead of the host's, which may be earlier after a restore.
     private long leadMicros;
+    /// The run of the last publication.
+    private long run;
 
     @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares messages.
     private record Kept(long position, long micros, byte[] bytes) {
@@ -73,18 +80,18 @@ public final class TopicHistory {
         return bytes + (long) MESSAGE_BYTES * count;
     }
 
-    void publish(long stamp, List<byte[]> messages) {
+    void publish(Publish publish) {
         reservedBytes = 0;
-        append(stamp, messages);
+        append(publish);
     }
 
     /// As [#publish], within the memory that it has. Returns false, and changes nothing, if the messages alone need more.
-    boolean renew(long stamp, List<byte[]> messages) {
-        if (bytesToKeep(messages) > sizeBytes()) {
+    boolean renew(Publish publish) {
+        if (bytesToKeep(publish.messages()) > sizeBytes()) {
             return false;
         }
         reservedBytes = sizeBytes();
-        append(stamp, messages);
+        append(publish);
         return true;
     }
 
@@ -102,10 +109,13 @@ public final class TopicHistory {
         return keptBytes + (long) MESSAGE_BYTES * kept;
     }
 
-    private void append(long stamp, List<byte[]> messages) {
-        // The step stays random behind a publisher whose clock was ahead.
-        long position = Math.max(stamp, last() + 1 + (stamp & ((1 << TopicOperation.RANDOM_BITS) - 1)));
-        for (byte[] message : messages) {
+    private void append(Publish publish) {
+        // The runs of one leader have consecutive ids, which the multiplication scatters.
+        long step = publish.run() != run && publish.wish() <= last() ? (publish.run() * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - RUN_STEP_BITS)
+                : publish.wish() & ((1 << TopicOperation.RANDOM_BITS) - 1);
+        run = publish.run();
+        long position = Math.max(publish.wish(), last() + 1 + step);
+        for (byte[] message : publish.messages()) {
             add(new Kept(position++, nowMicros, message));
         }
         trim();
@@ -197,7 +207,7 @@ public final class TopicHistory {
 
     ObjectType.Snapshot capture() {
         byte[] header = new Encoder().i32(bounds.messages()).i64(bounds.bytes()).i64(bounds.micros()).i64(nowMicros).i64(leadMicros)
-                .i64(floor).i64(reservedBytes).i32(count).toBytes();
+                .i64(floor).i64(reservedBytes).i64(run).i32(count).toBytes();
         Kept[] all = copy(count);
         return out -> {
             out.write(header);
@@ -236,6 +246,7 @@ public final class TopicHistory {
         leadMicros = in.readLong();
         floor = in.readLong();
         reservedBytes = in.readLong();
+        run = in.readLong();
         return in.readInt();
     }
 

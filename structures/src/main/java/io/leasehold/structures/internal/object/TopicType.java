@@ -8,7 +8,6 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.io.DataInput;
 import java.io.IOException;
-import java.util.List;
 
 /// Implements topics. Its progress is the last position, so a read that waits there gets the next publication.
 public final class TopicType implements Machine<TopicHistory, TopicOperation, byte[]> {
@@ -42,12 +41,12 @@ public final class TopicType implements Machine<TopicHistory, TopicOperation, by
     @Override
     public byte[] apply(TopicHistory history, TopicOperation operation) {
         return switch (operation) {
-            case TopicOperation.Publish(long stamp, List<byte[]> messages) -> {
-                history.publish(stamp, messages);
+            case TopicOperation.Publish publish -> {
+                history.publish(publish);
                 yield Longs.toByteArray(history.last());
             }
-            case TopicOperation.Renew(TopicOperation.Publish(long stamp, List<byte[]> messages)) ->
-                Longs.toByteArray(history.renew(stamp, messages) ? history.last() : TopicOperation.Renew.NO_ROOM);
+            case TopicOperation.Renew(TopicOperation.Publish publish) ->
+                Longs.toByteArray(history.renew(publish) ? history.last() : TopicOperation.Renew.NO_ROOM);
             case TopicOperation.Read(long after, int bytesMax) -> history.read(after, bytesMax).encode();
             case TopicOperation.Retain stated -> {
                 history.retain(stated);
@@ -85,6 +84,11 @@ public final class TopicType implements Machine<TopicHistory, TopicOperation, by
     @Override
     public long dueMicros(TopicHistory history) {
         return history.dueMicros();
+    }
+
+    @Override
+    public boolean isStamped() {
+        return true;
     }
 
     @Override

@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,9 +25,19 @@ final class RecordedTopicTest {
     }
 
     private void assertRuns(String operation, String result) {
-        TopicOperation decoded = TopicOperation.decode(bytes(operation));
-        assertThat(decoded.encode()).isEqualTo(bytes(operation));
+        TopicOperation decoded = TopicOperation.decode(bytes("0000000000000007 0000000000000008" + operation));
+        assertThat(decoded.encode()).isEqualTo(bytes("00".repeat(Stamp.BYTES) + operation));
         assertThat(type.apply(history, decoded)).isEqualTo(bytes(result));
+    }
+
+    private static TopicOperation.Publish publish(long run, long wish, int count, int length) {
+        return new TopicOperation.Publish(run, wish, Collections.nCopies(count, new byte[length]));
+    }
+
+    private TopicHistory copy() throws IOException {
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        type.snapshot(history).writeTo(new DataOutputStream(written));
+        return type.restore(new DataInputStream(new ByteArrayInputStream(written.toByteArray())));
     }
 
     @Test
@@ -39,7 +50,7 @@ final class RecordedTopicTest {
         assertRuns("02 0000000000001000 00000100", "0000000000001001 0000000000001001 00 00000001 0000000000001001 00000001 bb");
 
         byte[] recorded = bytes("00000001 0000000000000100 0000000000000009 0000000000000005 0000000000000000 0000000000001000"
-                + " 0000000000000000 00000001 0000000000001001 0000000000000005 00000001 bb");
+                + " 0000000000000000 0000000000000007 00000001 0000000000001001 0000000000000005 00000001 bb");
         for (TopicHistory state : List.of(history, type.restore(new DataInputStream(new ByteArrayInputStream(recorded))))) {
             ByteArrayOutputStream written = new ByteArrayOutputStream();
             type.snapshot(state).writeTo(new DataOutputStream(written));
@@ -57,26 +68,35 @@ final class RecordedTopicTest {
 
     @Test
     void positionsGrowBehindAPublisherWhoseClockWasAhead() {
-        history.publish(1 << 20, List.of(new byte[0]));
-        history.publish(7, List.of(new byte[0]));
+        history.publish(publish(1, 1 << 20, 1, 0));
+        history.publish(publish(1, 7, 1, 0));
         assertThat(history.last()).isEqualTo((1 << 20) + 8);
+    }
+
+    @Test
+    void aRestoreIsAGap_althoughAPublishersClockWasAhead() throws IOException {
+        history.publish(publish(1, TopicOperation.WISH_MAX, 1, 0));
+        TopicHistory restored = copy();
+        history.publish(publish(1, 5, 4096, 0));
+        restored.publish(publish(2, 6, 4096, 0));
+
+        assertThat(restored.read(history.last(), 1).isGap()).isTrue();
+        assertThat(restored.last()).isEqualTo(TopicOperation.WISH_MAX + 0x3C6EF372FL + 4096);
     }
 
     @Test
     void aRenewalTakesNoMoreMemory_andKeepsItsRoomThroughShortMessagesAndSnapshots() throws IOException {
         assertRuns("05 0000000000001000 00000001 00000001 aa", "ffffffffffffffff");
-        history.publish(0x400, List.of(new byte[1000]));
+        history.publish(publish(7, 0x400, 1, 1000));
         assertRuns("05 0000000000001000 00000001 00000001 aa", "0000000000001000");
-        ByteArrayOutputStream written = new ByteArrayOutputStream();
-        type.snapshot(history).writeTo(new DataOutputStream(written));
-        TopicHistory restored = type.restore(new DataInputStream(new ByteArrayInputStream(written.toByteArray())));
+        TopicHistory restored = copy();
 
-        assertThat(restored.renew(0, List.of(new byte[1001]))).isFalse();
-        assertThat(restored.renew(0, List.of(new byte[1000]))).isTrue();
+        assertThat(restored.renew(publish(7, 0, 1, 1001))).isFalse();
+        assertThat(restored.renew(publish(7, 0, 1, 1000))).isTrue();
         assertThat(restored.count()).isOne();
         assertThat(restored.sizeBytes()).isEqualTo(1000 + TopicHistory.MESSAGE_BYTES);
 
         restored.retain(new TopicOperation.Retain(1, 0, 0));
-        assertThat(restored.renew(0, List.of(new byte[1000], new byte[1000]))).as("the bounds keep only the last").isTrue();
+        assertThat(restored.renew(publish(7, 0, 2, 1000))).as("the bounds keep only the last").isTrue();
     }
 }

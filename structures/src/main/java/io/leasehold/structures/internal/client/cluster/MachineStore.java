@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reaches a state machine, with or without replicas. Thread-safe.
@@ -63,6 +64,11 @@ public interface MachineStore extends Share.Store {
                 response -> decoding.apply(response) instanceof NodeAnswer.Data(byte[] bytes) ? Optional.of(bytes) : Optional.empty());
         CompletableFuture<?> _ = result.whenComplete((_, _) -> call.cancel(false));
         return result;
+    }
+
+    /// Runs a further request of an operation in what is left of its timeout. The request gets one whole attempt, lest it end in doubt.
+    static <T> T within(RetryDeadline deadline, Supplier<T> request) {
+        return TimeLimit.cutTo(deadline.leaving(ClusterClient.ATTEMPT_NANOS).remaining(), request);
     }
 
     String name();

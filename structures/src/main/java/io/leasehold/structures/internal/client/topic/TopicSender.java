@@ -10,6 +10,7 @@ import io.leasehold.structures.internal.client.async.HeapShare;
 import io.leasehold.structures.internal.client.cluster.MachineStore;
 import io.leasehold.structures.internal.client.handle.Share;
 import io.leasehold.structures.internal.protocol.topic.TopicOperation;
+import io.leasehold.structures.internal.retry.RetryDeadline;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -49,13 +50,15 @@ public final class TopicSender {
         MachineStore machine = store.get();
         Instant now = clock.instant();
         long micros = Math.clamp(TimeUnit.SECONDS.toMicros(now.getEpochSecond()) + TimeUnit.NANOSECONDS.toMicros(now.getNano()), 0,
-                (TopicOperation.STAMP_MAX >> TopicOperation.RANDOM_BITS) - 1);
-        long stamp = (micros << TopicOperation.RANDOM_BITS) | machine.pacing().random().nextInt(1 << TopicOperation.RANDOM_BITS);
-        TopicOperation.Publish publish = new TopicOperation.Publish(stamp, messages);
+                (TopicOperation.WISH_MAX >> TopicOperation.RANDOM_BITS) - 1);
+        long wish = (micros << TopicOperation.RANDOM_BITS) | machine.pacing().random().nextInt(1 << TopicOperation.RANDOM_BITS);
+        TopicOperation.Publish publish = new TopicOperation.Publish(0, wish, messages);
+        RetryDeadline deadline = machine.begin(what);
         try {
             return Longs.fromByteArray(machine.apply(what, publish.encode(), false));
         } catch (CapacityException full) {
-            long position = Longs.fromByteArray(machine.apply(what, new TopicOperation.Renew(publish).encode(), false));
+            byte[] renewal = new TopicOperation.Renew(publish).encode();
+            long position = Longs.fromByteArray(MachineStore.within(deadline, () -> machine.apply(what, renewal, false)));
             if (position == TopicOperation.Renew.NO_ROOM) {
                 throw full;
             }

@@ -10,14 +10,14 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.util.List;
 
-/// Defines the operations of a topic. They are big-endian.
+/// Defines the operations of a topic. They are big-endian, and each follows the 16 bytes that the driver overwrites with its stamp.
 ///
 /// ```
-/// Publish = 1:u8 stamp:i64 count:i32 bytes*          its result is the position of the last message, as i64
+/// Publish = 1:u8 wish:i64 count:i32 bytes*           its result is the position of the last message, as i64
 /// Read    = 2:u8 after:i64 bytesMax:i32              its result is a TopicPage
 /// Retain  = 3:u8 messages:i32 bytes:i64 micros:i64   0 keeps a bound; its result is that of Survey
 /// Survey  = 4:u8                                     its result is last:i64 messages:i64
-/// Renew   = 5:u8 stamp:i64 count:i32 bytes*          its result is that of Publish, or -1 if it has changed nothing
+/// Renew   = 5:u8 wish:i64 count:i32 bytes*           its result is that of Publish, or -1 if it has changed nothing
 /// ```
 public sealed interface TopicOperation extends MachineOperation {
     Codec<TopicOperation> CODEC = new ArrayCodec<>(Spec.TOPIC_TYPE.get(1), TopicOperation::encode, TopicOperation::decode);
@@ -28,16 +28,17 @@ public sealed interface TopicOperation extends MachineOperation {
     long HISTORY_BYTES_MAX = 1L << 30;
     /// A position has so many random bits below a time in microseconds.
     int RANDOM_BITS = 10;
-    /// It leaves room for 2^51 further publications, whatever a publisher's clock says.
-    long STAMP_MAX = 3L << 61;
+    /// It leaves room for 2^50 further publications and 2^24 runs, whatever a publisher's clock says.
+    long WISH_MAX = 3L << 61;
 
     /// Appends messages at consecutive positions.
     ///
-    /// @param stamp the position that the publisher proposes for the first
-    record Publish(long stamp, List<byte[]> messages) implements TopicOperation {
+    /// @param run the random id of the driver's clock, which no restore brings back
+    /// @param wish the position that the publisher proposes for the first
+    record Publish(long run, long wish, List<byte[]> messages) implements TopicOperation {
         /// Checks the limits.
         public Publish {
-            Preconditions.checkArgument(stamp >= 0 && stamp <= STAMP_MAX, "the publisher's clock is out of range");
+            Preconditions.checkArgument(wish >= 0 && wish <= WISH_MAX, "the publisher's clock is out of range");
             checkBatch(messages);
         }
     }
@@ -84,13 +85,15 @@ public sealed interface TopicOperation extends MachineOperation {
 
     static TopicOperation decode(byte[] bytes) {
         return Decoder.read(bytes, in -> {
+            long run = in.i64();
+            long _ = in.i64();
             int code = in.u8();
             return switch (code) {
-                case 1 -> new Publish(in.i64(), in.list(Decoder::bytes));
+                case 1 -> new Publish(run, in.i64(), in.list(Decoder::bytes));
                 case 2 -> new Read(in.i64(), in.i32());
                 case 3 -> new Retain(in.i32(), in.i64(), in.i64());
                 case 4 -> new Survey();
-                case 5 -> new Renew(new Publish(in.i64(), in.list(Decoder::bytes)));
+                case 5 -> new Renew(new Publish(run, in.i64(), in.list(Decoder::bytes)));
                 default -> throw Decoder.unknown("operation of a topic", code);
             };
         });
@@ -98,13 +101,13 @@ public sealed interface TopicOperation extends MachineOperation {
 
     @Override
     default byte[] encode() {
-        Encoder out = new Encoder();
+        Encoder out = new Encoder().i64(0).i64(0);
         return (switch (this) {
-            case Publish(long stamp, List<byte[]> messages) -> out.u8(1).i64(stamp).list(messages, Encoder::bytes);
+            case Publish(long _, long wish, List<byte[]> messages) -> out.u8(1).i64(wish).list(messages, Encoder::bytes);
             case Read(long after, int bytesMax) -> out.u8(2).i64(after).i32(bytesMax);
             case Retain(int messages, long bytes, long micros) -> out.u8(3).i32(messages).i64(bytes).i64(micros);
             case Survey _ -> out.u8(4);
-            case Renew(Publish(long stamp, List<byte[]> messages)) -> out.u8(5).i64(stamp).list(messages, Encoder::bytes);
+            case Renew(Publish(long _, long wish, List<byte[]> messages)) -> out.u8(5).i64(wish).list(messages, Encoder::bytes);
         }).toBytes();
     }
 
