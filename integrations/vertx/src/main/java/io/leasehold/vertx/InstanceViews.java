@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,8 @@ final class InstanceViews implements BusDirectory.Follower {
     private final CountDownLatch firstView = new CountDownLatch(1);
     private volatile @Nullable BusDirectory directory;
     private volatile @Nullable Participant place;
+    /// Only an instance with high availability has it.
+    private volatile @Nullable TakeOverMap takeOvers;
     private volatile boolean isOldest;
     private volatile boolean hasLeft;
     /// It changes only between events, so that all listeners find the same members during one event.
@@ -58,6 +61,23 @@ final class InstanceViews implements BusDirectory.Follower {
 
     List<String> members() {
         return members;
+    }
+
+    /// Asks the nodes, which may be ahead of [#members].
+    List<String> participants() {
+        return election.participants();
+    }
+
+    /// Whether this instance is in the election. It turns false before the others hear of an expulsion.
+    boolean hasPlace() {
+        Participant now = place;
+        return !hasLeft && now != null && now.isActive();
+    }
+
+    synchronized TakeOverMap takeOvers(Supplier<TakeOverMap> first) {
+        TakeOverMap map = Objects.requireNonNullElseGet(takeOvers, first);
+        takeOvers = map;
+        return map;
     }
 
     /// Returns when [#members] has this instance.
@@ -94,8 +114,11 @@ final class InstanceViews implements BusDirectory.Follower {
         next = EXPELLED;
         isOldest = false;
         directory().onExpelled();
+        TakeOverMap map = takeOvers;
+        Runnable awaitStop = map == null ? () -> { } : map.onExpelled();
         events.execute(() -> {
-            // Without members, Vert.x has no quorum, and undeploys what the others take over.
+            awaitStop.run();
+            // Without members, Vert.x has no quorum, and defers further deployments.
             members = List.of();
             if (announced.contains(self)) {
                 announced = announced.stream().filter(id -> !id.equals(self)).toList();
@@ -147,7 +170,7 @@ final class InstanceViews implements BusDirectory.Follower {
             isOldest = view.getFirst().equals(self);
             directory().onView(view);
             onStranger();
-            events.execute(() -> announce(view));
+            events.execute(() -> within(TakeOverMap::aroundView, () -> announce(view)));
         }
     }
 
@@ -155,9 +178,19 @@ final class InstanceViews implements BusDirectory.Follower {
         List<String> before = announced;
         announced = view;
         members = view;
-        before.stream().filter(id -> !view.contains(id)).forEach(id -> tell(to -> to.nodeLeft(id)));
+        before.stream().filter(id -> !view.contains(id))
+                .forEach(id -> within(TakeOverMap::aroundDeparture, () -> tell(to -> to.nodeLeft(id))));
         view.stream().filter(id -> !before.contains(id)).forEach(id -> tell(to -> to.nodeAdded(id)));
         firstView.countDown();
+    }
+
+    private void within(BiConsumer<TakeOverMap, Runnable> frame, Runnable event) {
+        TakeOverMap map = takeOvers;
+        if (map == null) {
+            event.run();
+        } else {
+            frame.accept(map, event);
+        }
     }
 
     private void tell(Consumer<NodeListener> event) {

@@ -44,7 +44,7 @@ public final class LeaseholdClustering implements ClusterManager {
 
     /// What exists between `join` and `leave`.
     private record Joined(ClusterSettings settings, Leasehold client, SharedStructures structures, BusDirectory directory,
-            InstanceViews views) {
+            InstanceViews views, ClassLoader loader) {
     }
 
     /// A manager with the settings of the system properties and the environment. It reads them only when it joins.
@@ -91,7 +91,7 @@ public final class LeaseholdClustering implements ClusterManager {
             SharedStructures structures = new SharedStructures(client, all, objects, jobs);
             InstanceViews views = new InstanceViews(id, structures.members(), () -> nodeListener);
             joined = new Joined(all, client, structures,
-                    new BusDirectory(id, structures::directory, registrationListener, views), views);
+                    new BusDirectory(id, structures::directory, registrationListener, views), views, loader);
             views.join(joined().directory());
         } catch (RuntimeException e) {
             disconnect();
@@ -205,8 +205,15 @@ public final class LeaseholdClustering implements ClusterManager {
 
     /// This method and the map's methods block.
     @Override
+    @SuppressWarnings("unchecked") // Vert.x keeps texts in its own map.
     public <K, V> Map<K, V> getSyncMap(String name) {
-        return joined().structures().syncMap(name);
+        Joined now = joined();
+        if (!name.equals(TakeOverMap.NAME)) {
+            return now.structures().syncMap(name);
+        }
+        Map<String, String> stored = now.structures().syncMap(name);
+        return (Map<K, V>) now.views().takeOvers(() -> new TakeOverMap(id, stored, now.structures().takeOverTurn(), now.views(),
+                new OwnVerticles(Objects.requireNonNull(vertx), now.loader())));
     }
 
     @Override

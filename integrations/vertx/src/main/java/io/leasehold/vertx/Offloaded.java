@@ -23,9 +23,9 @@ final class Offloaded {
     static final Logger LOG = System.getLogger("io.leasehold.vertx");
     /// Runs each job at once, on a thread of its own.
     static final Executor POOL = Threads.task("leasehold-vertx")::start;
+    static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private static final Timer TIMER = Threads.timer("leasehold-vertx");
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
     private static final int PENDING_MAX = 65_536;
 
     private final Vertx vertx;

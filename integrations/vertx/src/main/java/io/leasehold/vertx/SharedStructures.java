@@ -78,6 +78,10 @@ final class SharedStructures {
         return client.election(prefix + "members", Codec.UTF_8).open();
     }
 
+    RemoteSemaphore takeOverTurn() {
+        return own(client.semaphore(prefix + "take-over").permits(1).open());
+    }
+
     /// One partition lets one round trip bring a copy up to date.
     RemoteHashMap<String, byte[]> directory() {
         Supplier<MapBuilder<String, byte[]>> map = () -> client.map(prefix + "bus", Codec.UTF_8, Codec.BYTES).events().partitions(1);
@@ -102,7 +106,10 @@ final class SharedStructures {
 
     /// Vert.x cannot open a map anew, so a handle has to outlast the restart of a volatile node.
     private RemoteHashMap<String, SharedEntry> openMap(String name) {
-        Supplier<MapBuilder<String, SharedEntry>> map = () -> client.map(nameOf("map", name), Codec.UTF_8, SharedEntry.codec(objects));
+        Supplier<MapBuilder<String, SharedEntry>> map = () -> {
+            MapBuilder<String, SharedEntry> plain = client.map(nameOf("map", name), Codec.UTF_8, SharedEntry.codec(objects));
+            return name.equals(TakeOverMap.NAME) ? plain.partitions(1) : plain;
+        };
         return own(open(() -> map.get().recreateIfLost().open(), () -> map.get().replicas(replicas).open(),
                 () -> map.get().mustExist().open()));
     }

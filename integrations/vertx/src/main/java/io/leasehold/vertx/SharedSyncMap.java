@@ -7,9 +7,11 @@ import java.util.AbstractSet;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import org.jspecify.annotations.Nullable;
 
-/// The blocking view of a [SharedAsyncMap], in which Vert.x notes what it has deployed for high availability. Thread-safe.
+/// The blocking view of a [SharedAsyncMap]. Thread-safe.
 final class SharedSyncMap<K, V> extends AbstractMap<K, V> {
     private final RemoteHashMap<String, SharedEntry> map;
     private final SharedObjects objects;
@@ -44,6 +46,11 @@ final class SharedSyncMap<K, V> extends AbstractMap<K, V> {
     }
 
     @Override
+    public @Nullable V replace(K key, V value) {
+        return valueOf(map.replace(objects.textOf(key), SharedEntry.of(objects, key, value)));
+    }
+
+    @Override
     public @Nullable V remove(Object key) {
         return valueOf(map.remove(objects.textOf(key)));
     }
@@ -54,6 +61,12 @@ final class SharedSyncMap<K, V> extends AbstractMap<K, V> {
             @Override
             public Iterator<Entry<K, V>> iterator() {
                 return Iterators.transform(map.values().iterator(), entry -> Map.entry(entry.<K>key(), entry.<V>value()));
+            }
+
+            /// The map may change during a scan, so a stream must not count on its size.
+            @Override
+            public Spliterator<Entry<K, V>> spliterator() {
+                return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT);
             }
 
             @Override

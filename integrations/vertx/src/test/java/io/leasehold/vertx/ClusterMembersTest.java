@@ -12,10 +12,8 @@ import io.leasehold.structures.Participant;
 import io.leasehold.structures.RemoteElection;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testsupport.Relay;
-import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
@@ -29,7 +27,6 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -181,22 +178,6 @@ final class ClusterMembersTest {
         String added = "+" + paused.id() + List.of(other.id(), paused.id());
         until("both have heard", () -> own.contains(added) && heard.contains(added));
         assertThat(heard).containsExactly("-" + paused.id() + List.of(other.id()), added);
-    }
-
-    @Test
-    @Tag("long")
-    void anInstanceThatIsCutOffUndeploysWhatAnotherTakesOver_untilItReturns() throws IOException {
-        Relay relay = nodes.relay(0);
-        List<Vertx> both = Stream.of(relay.address(), nodes.list()).map(list -> instances.start(
-                new LeaseholdClustering(instances.settings().put("nodes", list)), new VertxOptions().setHAEnabled(true)).vertx()).toList();
-        Supplier<List<Integer>> deployed = () -> both.stream().map(vertx -> vertx.deploymentIDs().size()).toList();
-        await(both.getFirst().deployVerticle("java:io.vertx.tests.ha.HAVerticle1", new DeploymentOptions().setHa(true)));
-
-        relay.hold();
-        until("the verticle has moved", () -> deployed.get().equals(List.of(0, 1)));
-        relay.restore();
-
-        until("it runs twice", () -> deployed.get().equals(List.of(1, 1)));
     }
 
     @Test
