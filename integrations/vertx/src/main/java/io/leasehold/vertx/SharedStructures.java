@@ -3,6 +3,7 @@ package io.leasehold.vertx;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.hash.Hashing;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.CounterBuilder;
@@ -27,6 +28,9 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -35,6 +39,8 @@ final class SharedStructures {
     /// With the prefix, a name stays within the 200 bytes of a replicated structure.
     private static final int PLAIN_NAME_BYTES_MAX = 120;
     private static final int CACHED_HANDLES_MAX = 1024;
+    /// A release that takes longer has met an outage, and the next attempt has its own time for that.
+    private static final Duration RELEASE_WAIT = Duration.ofSeconds(1);
     private static final String DIGEST = "sha256:";
 
     private final Leasehold client;
@@ -47,6 +53,8 @@ final class SharedStructures {
     private final Cache<String, RemoteAtomicLong> counters = cache();
     private final Set<RemoteStructure> handles =
             Collections.newSetFromMap(Caffeine.newBuilder().executor(Runnable::run).weakKeys().<RemoteStructure, Boolean>build().asMap());
+    /// The releases that are on their way, by the names of their locks.
+    private final Map<String, CountDownLatch> releases = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
     SharedStructures(Leasehold client, ClusterSettings settings, SharedObjects objects, Offloaded jobs) {
@@ -148,7 +156,7 @@ final class SharedStructures {
 
     /// Each attempt has a handle of its own, which costs no request.
     CompletableFuture<Lock> lock(String name, long timeoutMillis) {
-        return jobs.run(() -> own(client.semaphore(nameOf("lock", name)).permits(1).open())).thenCompose(semaphore -> jobs.bounded(
+        return jobs.run(() -> openLock(name)).thenCompose(semaphore -> jobs.bounded(
                 () -> semaphore.async().tryAcquire(Duration.ofMillis(timeoutMillis))).thenApply(permit -> {
                     if (permit == null) {
                         throw new VertxException("Timed out waiting for the lock " + name, true);
@@ -161,11 +169,33 @@ final class SharedStructures {
                 }));
     }
 
+    /// Vert.x does not tell a caller when its release has ended, so a short attempt behind it would otherwise find the lock still taken.
+    private RemoteSemaphore openLock(String name) {
+        CountDownLatch release = releases.get(name);
+        if (release != null) {
+            boolean _ = Uninterruptibles.awaitUninterruptibly(release, RELEASE_WAIT);
+        }
+        return own(client.semaphore(nameOf("lock", name)).permits(1).open());
+    }
+
     private Lock lockOf(String name, RemoteSemaphore semaphore, Permit permit) {
         CompletableFuture<?> _ = permit.whenLost().thenRun(
                 () -> Offloaded.LOG.log(isClosed ? Level.DEBUG : Level.WARNING, "this instance has lost the lock {0}", name));
-        return () -> Offloaded.POOL.execute(() -> {
+        AtomicBoolean isReleased = new AtomicBoolean();
+        return () -> {
+            if (!isReleased.getAndSet(true)) {
+                release(name, semaphore, permit);
+            }
+        };
+    }
+
+    private void release(String name, RemoteSemaphore semaphore, Permit permit) {
+        CountDownLatch release = new CountDownLatch(1);
+        releases.put(name, release);
+        Offloaded.POOL.execute(() -> {
             Offloaded.closeQuietly(permit);
+            releases.remove(name, release);
+            release.countDown();
             Offloaded.closeQuietly(semaphore);
         });
     }

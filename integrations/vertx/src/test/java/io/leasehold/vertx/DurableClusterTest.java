@@ -35,7 +35,12 @@ final class DurableClusterTest {
             assertThat(await(second.vertx().sharedData().getCounter("orders").compose(Counter::get))).isEqualTo(3);
             second.awaitAnswer("service", first.id());
             lock.release();
-            await(second.vertx().sharedData().getLockWithTimeout("till", TestCluster.LONG.toMillis()));
+            await(second.vertx().sharedData().getLockWithTimeout("till", TestCluster.LONG.toMillis())).release();
+
+            // A release returns before the nodes have logged it.
+            for (int i = 0; i < 200; i++) {
+                await(second.vertx().sharedData().getLockWithTimeout("till", 0)).release();
+            }
         }
     }
 }

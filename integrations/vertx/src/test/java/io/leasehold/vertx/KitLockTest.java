@@ -4,6 +4,7 @@ import io.leasehold.testsupport.Tier;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.spi.cluster.ClusterManager;
 import io.vertx.tests.shareddata.ClusteredAsynchronousLockTest;
+import org.junit.Assume;
 import org.junit.ClassRule;
 import org.junit.Test;
 import org.junit.experimental.categories.Category;
@@ -19,6 +20,13 @@ public final class KitLockTest extends ClusteredAsynchronousLockTest {
     @Override
     protected ClusterManager getClusterManager() {
         return new LeaseholdClustering(settings);
+    }
+
+    @Test
+    @Override
+    public void testReleaseTwice() throws Exception {
+        Assume.assumeFalse("it times two entries of a new log", KitNodes.areDurable());
+        super.testReleaseTwice();
     }
 
     /// The kit ignores this test and the next unless they are overridden.

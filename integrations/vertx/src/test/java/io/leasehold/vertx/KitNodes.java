@@ -16,6 +16,7 @@ public final class KitNodes extends ExternalResource {
     private static final AtomicInteger TESTS = new AtomicInteger();
     /// Those of the outermost rule, so that a suite can choose for its classes.
     private static volatile TestCluster running;
+    private static volatile boolean areRunningDurable;
 
     private final boolean isDurable;
     private Path root;
@@ -38,6 +39,7 @@ public final class KitNodes extends ExternalResource {
             root = Files.createTempDirectory("leasehold-vertx");
             TestCluster nodes = isDurable ? TestCluster.durable(root, 3) : TestCluster.inMemory(1);
             running = nodes.memory(1L << 30).inProcesses().startAll();
+            areRunningDurable = isDurable;
         }
     }
 
@@ -53,6 +55,10 @@ public final class KitNodes extends ExternalResource {
             }
             root = null;
         }
+    }
+
+    static boolean areDurable() {
+        return areRunningDurable;
     }
 
     /// The settings of one test. Without `host`, some tests would listen on an interface that Vert.x picks.
