@@ -11,6 +11,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.util.function.CheckedRunnable;
+import org.jspecify.annotations.Nullable;
 
 /// Ties a replica's [Watermark] to the steps of Ratis. A method whose write fails stops the node, and throws [UncheckedIOException].
 /// Thread-safe.
@@ -20,6 +21,7 @@ final class DurabilityBarrier implements StateMachine.DataApi {
     private final Activity activity;
     private final Consumer<Throwable> onFailure;
     private volatile long flushingIndex = -1;
+    private volatile @Nullable Thread logThread;
 
     DurabilityBarrier(Watermark watermark, RaftStorageMetadataFile votes, Activity activity, Consumer<Throwable> onFailure) {
         this.watermark = watermark;
@@ -49,6 +51,7 @@ final class DurabilityBarrier implements StateMachine.DataApi {
     @Override
     public CompletableFuture<Void> flush(long index) {
         flushingIndex = index;
+        logThread = Thread.currentThread();
         activity.note();
         try {
             watermark.beforeFlush();
@@ -65,6 +68,11 @@ final class DurabilityBarrier implements StateMachine.DataApi {
         flushingIndex = -1;
         orStop(() -> watermark.beforeTruncation(index));
         return CompletableFuture.completedFuture(null);
+    }
+
+    /// Whether the caller is the thread that syncs the log.
+    boolean isLogThread() {
+        return Thread.currentThread().equals(logThread);
     }
 
     /// The last entry that the log has begun to sync.

@@ -153,7 +153,7 @@ public final class Groups implements AutoCloseable {
     private void serve(int group) throws IOException {
         RaftServer.Division division = server.getDivision(Names.group(group));
         Wakeup.install(division);
-        AppendChain.install(division);
+        Acknowledger.install(division);
         running.put(group, RunningReplica.start(group, division, data.root(), hasForgotten(group), peers, node));
         startedNanos = node.clock().getAsLong();
     }

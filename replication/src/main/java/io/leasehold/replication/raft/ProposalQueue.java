@@ -8,7 +8,8 @@ import java.util.SequencedMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Holds the requests that wait for a group's next entry. One thread takes them, and any may add and withdraw them.
+/// Holds the requests that wait for a group's next entry. One thread takes them, and any may add and withdraw them. Only the
+/// holder of the *turn* makes an entry: the taker has it from each batch on, and any thread may take it while nothing waits.
 ///
 /// An entry costs far more than a request in it. Callers that have just had their responses tend to come back at once, so the taker may
 /// linger for them. Otherwise the first to return would get an entry of its own, and the others would wait for two.
@@ -26,6 +27,13 @@ final class ProposalQueue<T> {
     private long waitingBytes;
     /// So many requests wake the taker.
     private int awaited = 1;
+    private boolean isTurnTaken;
+    /// Whether the taker sleeps without a timeout, and whether a turn has begun since it last woke.
+    private boolean isAsleep;
+    private boolean hasHadTurn;
+    /// How many callers the last entry has seen, and how long the taker may linger for them.
+    private int callers;
+    private long lingerNanos;
     private int impatientWaits;
     private boolean isClosed;
 
@@ -43,7 +51,7 @@ final class ProposalQueue<T> {
             }
             waiting.put(request, bytes);
             waitingBytes += bytes;
-            if (isEnough()) {
+            if (isEnough() && !isTurnTaken) {
                 changed.signal();
             }
             return true;
@@ -76,33 +84,94 @@ final class ProposalQueue<T> {
         }
     }
 
-    /// Lingers until `expected` requests wait, but for `nanos` at most. Unless that has succeeded lately, it lingers only while they keep
-    /// coming.
-    void linger(int expected, long nanos) throws InterruptedException {
+    /// Takes the turn for a request that has not been added, unless others wait or are expected.
+    boolean tryTakeTurn() {
         lock.lock();
         try {
-            awaited = expected;
-            boolean isPatient = impatientWaits == 0;
-            for (int lull = 0, seen = -1; lull < LULLS && (isPatient || waiting.size() > seen) && !isEnough(); lull++) {
-                seen = waiting.size();
-                long _ = changed.awaitNanos(nanos / LULLS);
+            if (isTurnTaken || isClosed || callers > 1 || !waiting.isEmpty()) {
+                return false;
             }
-            impatientWaits = isEnough() ? 0 : isPatient ? IMPATIENT_WAITS : impatientWaits - 1;
+            beginTurn();
+            if (isAsleep) {
+                changed.signal();
+            }
+            return true;
         } finally {
-            awaited = 1;
             lock.unlock();
         }
     }
 
-    /// Waits for a request, and removes the oldest ones that fit into a batch.
+    private void beginTurn() {
+        isTurnTaken = true;
+        hasHadTurn = true;
+    }
+
+    /// Ends the turn, on any thread.
     ///
-    /// @return empty if the queue is closed
-    List<T> take() throws InterruptedException {
+    /// @param served how many requests it has had. If there were others, the taker lingers for as many as were in it or wait now.
+    /// @param nanos the longest that it lingers
+    void endTurn(int served, long nanos) {
         lock.lock();
         try {
-            while (!isEnough()) {
-                changed.await();
+            isTurnTaken = false;
+            callers = served == 0 ? 0 : served + waiting.size();
+            lingerNanos = nanos;
+            if (callers > 1 || isEnough()) {
+                changed.signal();
             }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Unless that has succeeded lately, it lingers only while requests keep coming.
+    private void linger() throws InterruptedException {
+        try {
+            awaited = callers;
+            boolean isPatient = impatientWaits == 0;
+            for (int lull = 0, seen = -1; lull < LULLS && (isPatient || waiting.size() > seen) && !isEnough(); lull++) {
+                seen = waiting.size();
+                long _ = changed.awaitNanos(lingerNanos / LULLS);
+            }
+            impatientWaits = isEnough() ? 0 : isPatient ? IMPATIENT_WAITS : impatientWaits - 1;
+        } finally {
+            awaited = 1;
+            callers = 0;
+        }
+    }
+
+    /// The taker keeps a timeout while turns follow each other, so that none has to wake it.
+    private void pause(long lookNanos, Runnable look) throws InterruptedException {
+        isAsleep = !isTurnTaken && !hasHadTurn;
+        hasHadTurn = false;
+        if (isAsleep) {
+            changed.await();
+            isAsleep = false;
+        } else if (changed.awaitNanos(lookNanos) <= 0 && isTurnTaken) {
+            lock.unlock();
+            try {
+                look.run();
+            } finally {
+                lock.lock();
+            }
+        }
+    }
+
+    /// Waits for a request and for the turn, and removes the oldest requests that fit into a batch.
+    ///
+    /// @param look runs after each `lookNanos` of waiting for the turn, and may end that
+    /// @return empty if the queue is closed
+    List<T> take(long lookNanos, Runnable look) throws InterruptedException {
+        lock.lock();
+        try {
+            while (isTurnTaken || callers > 1 || !isEnough()) {
+                if (!isTurnTaken && callers > 1) {
+                    linger();
+                } else {
+                    pause(lookNanos, look);
+                }
+            }
+            beginTurn();
             List<T> batch = new ArrayList<>();
             long leftBytes = batchBytes;
             while (!waiting.isEmpty() && (batch.isEmpty() || waiting.firstEntry().getValue() <= leftBytes)) {

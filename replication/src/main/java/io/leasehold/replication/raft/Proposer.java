@@ -2,7 +2,6 @@ package io.leasehold.replication.raft;
 
 import com.google.common.collect.Comparators;
 import io.leasehold.lease.LeaseException;
-import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.state.CatalogueState;
 import io.leasehold.replication.state.Entry;
 import io.leasehold.replication.state.GroupStateMachine;
@@ -26,8 +25,6 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -38,40 +35,29 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
-/// Appends the requests for one group while this node leads it. It has one entry in flight, and the next takes all requests that have come
-/// meanwhile, so they share its syncs. Thread-safe.
+/// Serves the requests for one group while this node leads it: it proposes the changes to its [EntryWriter], and reads its replica.
+/// Thread-safe.
 public final class Proposer {
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(1);
     private static final int SHORT_PAGE_BYTES = 32 << 10;
-    private static final long CLOCK_POLL_NANOS = 1_000_000;
     /// A log that is ahead of the wall clocks gets an entry so often while a timer runs.
     private static final long NOTE_MICROS = 5_000_000;
-    private static final long LINGER_NANOS_MAX = 20_000_000;
     /// What an item may take in an entry besides its request: the structure that it attaches.
     private static final int ITEM_BYTES = 1 << 10;
-    /// A full entry still takes this many bytes of short requests along.
-    private static final int RIDERS_BYTES = RatisSettings.ENTRY_BYTES / 2;
-    private static final int SHORT_BYTES = 16 << 10;
     private static final long FORGETTING_MICROS = 1_000_000;
     /// The catalogue's authorities have this part of the usual length, because locks wait for them after a fail-over.
     private static final int CATALOGUE_AUTHORITY_PART = 4;
 
     private final int group;
-    private final RaftServer.Division division;
     private final DivisionInfo role;
     private final Replica replica;
     private final GroupContext node;
@@ -81,49 +67,55 @@ public final class Proposer {
     private final Stamps stamps;
     /// The last round of ticks.
     private volatile Future<?> ticks = CompletableFuture.completedFuture(null);
-    private final ClientId client = ClientId.randomId();
-    private final ProposalQueue<Pending> backlog = new ProposalQueue<>(RatisSettings.ENTRY_BYTES);
-    private final Thread thread;
+    private final EntryWriter writer;
     /// The least time of the catalogue's entries.
     private final AtomicLong floorMicros = new AtomicLong();
-    private long calls;
-    /// The last term whose id this node has logged.
-    private long namedTerm;
     /// The next authority, which queries do not wait for. Two threads may each ask for one.
     private volatile Future<?> renewal = CompletableFuture.completedFuture(null);
     /// When [#confirm] has last been called.
     private volatile long confirmedNanos;
     private volatile boolean isClosed;
 
-    /// A request, and the future of its response.
-    private final class Pending extends CompletableFuture<Response> {
-        /// The last has the answer.
-        final List<Entry.Item> items;
-        final int bytes;
-        /// Whether `Full` stands even for what would leave an unattached structure as it is.
-        final boolean isProbe;
-        /// Whether the last item needs a stamp. It is set before the proposer's thread sees the request.
-        boolean isStamped;
-
-        Pending(List<Entry.Item> items, int bytes, boolean isProbe) {
-            this.isProbe = isProbe;
-            this.items = items;
-            this.bytes = bytes;
+    /// What the writer asks.
+    private final class Lead implements EntryWriter.Leader {
+        @Override
+        public boolean isLeader() {
+            return Proposer.this.isLeader();
         }
 
-        /// Clients repeat what has timed out, so the backlog of a leader that cannot apply would otherwise grow without bound.
         @Override
-        public boolean cancel(boolean interrupts) {
-            if (!isDone()) {
-                backlog.withdraw(this);
+        public boolean isUpgraded() {
+            return Proposer.this.isUpgraded();
+        }
+
+        @Override
+        public Response redirect() {
+            return Proposer.this.redirect();
+        }
+
+        @Override
+        public boolean knowsTime() {
+            return time.isSet();
+        }
+
+        /// The catalogue has no timers, and waits for the wall clocks: only those make its tokens grow through a restore.
+        @Override
+        public long entryMicros() {
+            return group == Place.CATALOGUE.group() ? Math.max(floorMicros.get(), node.majorityMicros().get().orElse(0)) : time.micros();
+        }
+
+        /// One entry removes only so many expired keys.
+        @Override
+        public void afterEntry() {
+            if (replica.contents() instanceof Structures structures && structures.dueMicros() <= replica.timeMicros()
+                    && !writer.hasBacklog() && role.isLeader()) {
+                tick();
             }
-            return super.cancel(interrupts);
         }
     }
 
     Proposer(int group, RaftServer.Division division, Replica replica, GroupContext node) {
         this.group = group;
-        this.division = division;
         role = division.getInfo();
         this.replica = replica;
         this.node = node;
@@ -132,11 +124,11 @@ public final class Proposer {
         lockExpiry = new LockExpiry(node.clock());
         stamps = new Stamps(node.clock(), node.random().nextLong());
         confirmedNanos = node.clock().getAsLong();
-        thread = Threads.daemon("leasehold-proposer-" + group).unstarted(this::run);
+        writer = new EntryWriter(group, division, replica, node, gate, stamps, new Lead());
     }
 
     void start() {
-        thread.start();
+        writer.start();
     }
 
     public Replica replica() {
@@ -162,7 +154,7 @@ public final class Proposer {
     /// @param spec what its slot holds, if that may not have been attached yet
     /// @param bytes about how long it is
     public CompletableFuture<Response> propose(Command command, @Nullable Spec spec, int bytes) {
-        return enqueue(command.slot(), spec, new Entry.Run(command), bytes, false);
+        return writer.append(proposalOf(command.slot(), spec, new Entry.Run(command), bytes, false));
     }
 
     /// Responds to a request that relies on an entry which this replica lacks. The replica may just lag, so it commits an entry first.
@@ -177,7 +169,8 @@ public final class Proposer {
     /// Logs and applies a change of the catalogue's locks.
     public CompletableFuture<Response> propose(LockChange change) {
         // Only a command can go in pieces, and the longest change fits what Ratis takes.
-        return enqueue(0, null, new Entry.OnLocks(change), Math.min(change.listedBytes(), RatisSettings.ENTRY_BYTES - ITEM_BYTES), false);
+        int bytes = Math.min(change.listedBytes(), RatisSettings.ENTRY_BYTES - ITEM_BYTES);
+        return writer.append(proposalOf(0, null, new Entry.OnLocks(change), bytes, false));
     }
 
     /// Makes all later tokens of the catalogue's locks greater than `floor`.
@@ -435,8 +428,8 @@ public final class Proposer {
 
     /// Appends an entry if keys have expired or claims have lapsed, since only entries advance the time of the log.
     void tick() {
-        if (backlog.size() == 0 && (isDueWithin(0) || mustForget())) {
-            backlog.add(new Pending(List.of(), 0, false), 0);
+        if (!writer.hasBacklog() && (isDueWithin(0) || mustForget())) {
+            Future<?> _ = writer.enqueue(writer.proposal(List.of(), 0, false, false));
         }
         tickObjects();
     }
@@ -484,171 +477,19 @@ public final class Proposer {
     }
 
     private CompletableFuture<Response> enqueue(int slot, @Nullable Spec spec, Entry.Item item, int bytes, boolean isProbe) {
+        return writer.enqueue(proposalOf(slot, spec, item, bytes, isProbe));
+    }
+
+    private Proposal proposalOf(int slot, @Nullable Spec spec, Entry.Item item, int bytes, boolean isProbe) {
         List<Entry.Item> items = spec == null || replica.find(slot) != null ? List.of(item)
                 : List.of(new Entry.Attach(slot, spec, node.random().nextInt()), item);
-        Pending pending = new Pending(items, bytes + ITEM_BYTES, isProbe);
-        pending.isStamped = spec != null && item instanceof Entry.Run(Command command) && command.operation() instanceof Operation.Invoke
-                && node.objects().isStamped(spec);
-        if (!backlog.add(pending, pending.bytes)) {
-            pending.complete(redirect());
-        }
-        return pending;
+        return writer.proposal(items, bytes + ITEM_BYTES, isProbe, spec != null && item instanceof Entry.Run(Command command)
+                && command.operation() instanceof Operation.Invoke && node.objects().isStamped(spec));
     }
 
-    private void run() {
-        try {
-            for (List<Pending> batch = backlog.take(); !batch.isEmpty(); batch = backlog.take()) {
-                long term = awaitClock() ? gate.pass(role) : -1;
-                if (term < 0) {
-                    refuse(batch);
-                } else if (batch.getFirst().bytes > RatisSettings.ENTRY_BYTES) {
-                    appendInPieces(term, batch.getFirst());
-                } else {
-                    // One client's burst of long requests must not hold up the short ones of others.
-                    batch.addAll(backlog.takeWithin(RIDERS_BYTES, SHORT_BYTES));
-                    append(term, batch);
-                }
-            }
-        } catch (InterruptedException _) {
-            // The group is closing.
-        } catch (RuntimeException | Error e) {
-            node.onFailure().accept(e);
-        }
-    }
-
-    /// An entry with an old time would shorten what it writes by as long as the cluster was down.
-    private boolean awaitClock() {
-        long startNanos = node.clock().getAsLong();
-        while (!time.isSet()) {
-            if (!isLeader() || node.clock().getAsLong() - startNanos > node.timeouts().election().toNanos()) {
-                return false;
-            }
-            LockSupport.parkNanos(CLOCK_POLL_NANOS);
-        }
-        return true;
-    }
-
-    private void append(long term, List<Pending> batch) throws InterruptedException {
-        long startNanos = node.clock().getAsLong();
-        List<NodeAnswer> answers = submit(term, itemsOf(term, batch));
-        long entryNanos = node.clock().getAsLong() - startNanos;
-        int callers = batch.size() + backlog.size();
-        respond(batch, answers);
-        if (!answers.isEmpty() || batch.getFirst().items.isEmpty()) {
-            tickAgain();
-        }
-        if (callers > 1) {
-            backlog.linger(callers, Math.min(2 * entryNanos, LINGER_NANOS_MAX));
-        }
-    }
-
-    /// One entry removes only so many expired keys.
-    private void tickAgain() {
-        if (backlog.size() == 0 && replica.contents() instanceof Structures structures && structures.dueMicros() <= replica.timeMicros()
-                && role.isLeader()) {
-            tick();
-        }
-    }
-
-    /// Short requests share the entries of the pieces, so that they do not wait for all of them.
-    private void appendInPieces(long term, Pending pending) {
-        Command command = ((Entry.Run) pending.items.getLast()).command();
-        // A retry that had to be logged again would time out as its first attempt has.
-        NodeAnswer earlier = replica.answerTo(command, term);
-        if (earlier != null) {
-            respond(pending, earlier);
-            return;
-        }
-        Encoder out = new Encoder();
-        command.encode(out);
-        byte[] bytes = out.toBytes();
-        List<NodeAnswer> answers = List.of();
-        for (int from = 0; from < bytes.length && (from == 0 || !answers.isEmpty()); from += RatisSettings.ENTRY_BYTES) {
-            int to = Math.min(bytes.length, from + RatisSettings.ENTRY_BYTES);
-            List<Pending> riders = backlog.takeWithin(RIDERS_BYTES, RIDERS_BYTES);
-            List<Entry.Item> items = itemsOf(term, riders);
-            items.addAll(pending.items.subList(0, from == 0 ? pending.items.size() - 1 : 0));
-            items.add(new Entry.Piece(from == 0, to == bytes.length, Arrays.copyOfRange(bytes, from, to)));
-            answers = submit(term, items);
-            respond(riders, answers);
-        }
-        respond(pending, answers.isEmpty() ? new NodeAnswer.Unsure() : answers.getLast());
-    }
-
-    /// An entry counts only in its own term, so the stamps of a log are in the order in which their clocks were read.
-    private List<Entry.Item> itemsOf(long term, List<Pending> batch) {
-        List<Entry.Item> items = new ArrayList<>();
-        for (Pending pending : batch) {
-            items.addAll(pending.items);
-            if (pending.isStamped) {
-                items.add(stamps.onto((Entry.Run) items.removeLast(), term));
-            }
-        }
-        return items;
-    }
-
-    private void respond(List<Pending> batch, List<NodeAnswer> answers) {
-        int end = 0;
-        for (Pending pending : batch) {
-            end += pending.items.size();
-            respond(pending, answers.isEmpty() || pending.items.isEmpty() ? new NodeAnswer.Unsure() : answers.get(end - 1));
-        }
-    }
-
-    private void respond(Pending pending, NodeAnswer answer) {
-        if (!answer.equals(GroupStateMachine.DEFERRED)) {
-            pending.complete(new Response(replica.timeMicros(), answer instanceof NodeAnswer.Full ? reconsider(pending, answer) : answer));
-        } else if (node.tables().payer().budget().isShortForCalls() || pending.isDone() || !backlog.add(pending, pending.bytes)) {
-            // The client asks again, which it can only when it has taken the responses that fill the heap.
-            pending.complete(redirect());
-        }
-    }
-
-    /// The log refuses every command for a structure that it has had no room to attach, even a read or a removal.
-    private NodeAnswer reconsider(Pending pending, NodeAnswer refusal) {
-        return !pending.isProbe && pending.items.getFirst() instanceof Entry.Attach attach
-                && pending.items.getLast() instanceof Entry.Run(Command command)
-                && (replica.find(attach.slot()) == null || command.operation().isQuery())
-                ? new UnattachedStructure(attach.spec(), node.objects()).answer(command.operation(), replica.timeMicros()) : refusal;
-    }
-
-    /// Appends an entry, and waits until this node has applied it.
-    ///
-    /// @return empty if this node cannot tell whether it counts
-    private List<NodeAnswer> submit(long term, List<Entry.Item> items) {
-        long proposedNanos = node.clock().getAsLong();
-        boolean namesTerm = term != namedTerm && isUpgraded();
-        // The catalogue has no timers, and waits for the wall clocks: only those make its tokens grow through a restore.
-        long timeMicros = group == Place.CATALOGUE.group() ? Math.max(floorMicros.get(), node.majorityMicros().get().orElse(0))
-                : time.micros();
-        Entry entry = new Entry(term, timeMicros, node.room().applyAsLong(group),
-                namesTerm ? Stream.concat(Stream.of(new Entry.Term(node.random().nextLong(1, Long.MAX_VALUE))), items.stream()).toList()
-                        : items);
-        byte[] bytes = entry.encode();
-        replica.snapshots().throttle(bytes.length);
-        RaftClientRequest request = RaftClientRequest.newBuilder().setClientId(client).setServerId(division.getId())
-                .setGroupId(Names.group(group)).setCallId(++calls).setType(RaftClientRequest.writeRequestType())
-                .setMessage(new Replica.Proposed(entry, UnsafeByteOperations.unsafeWrap(bytes))).build();
-        List<NodeAnswer> answers = Submission.submit(division, request, term).map(RaftClientReply::getMessage).orElse(null)
-                instanceof Replica.Applied applied ? applied.take() : List.of();
-        if (!answers.isEmpty() && entry.authorityMillis() > 0) {
-            gate.grant(term, proposedNanos, entry.authorityMillis());
-        }
-        if (!answers.isEmpty() && namesTerm) {
-            namedTerm = term;
-            return answers.subList(1, answers.size());
-        }
-        return answers;
-    }
-
-    private void refuse(List<Pending> requests) {
-        requests.forEach(pending -> pending.complete(redirect()));
-    }
-
-    /// Takes no more requests. The thread ends with the entry in flight.
+    /// Takes no more requests.
     void close() {
         isClosed = true;
-        // An interrupt would close the log's file if the thread were reading that.
-        refuse(backlog.close());
+        writer.close();
     }
 }

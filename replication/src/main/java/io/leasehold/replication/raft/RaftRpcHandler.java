@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -24,7 +25,9 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /// Has Ratis handle the messages for one replica, and lets a response out only when all that it promises is durable. Thread-safe.
 final class RaftRpcHandler {
@@ -35,7 +38,8 @@ final class RaftRpcHandler {
     private final boolean hasForgotten;
     private final GroupContext node;
     // Guarded by this, which is held while Ratis takes an append or a piece of a snapshot.
-    private CompletableFuture<?> appending = CompletableFuture.completedFuture(null);
+    private CompletableFuture<AppendEntriesReplyProto> appending =
+            CompletableFuture.completedFuture(AppendEntriesReplyProto.getDefaultInstance());
     private Span appended = new Span(0, 0, 0);
     private boolean isClosed;
 
@@ -70,12 +74,19 @@ final class RaftRpcHandler {
         }
         CompletableFuture<? extends MessageLite> reply = switch (call.method()) {
             case Transport.VOTE -> CompletableFuture.completedFuture(vote(RequestVoteRequestProto.parseFrom(call.message())));
-            case Transport.APPEND -> append(Transport.limitCommit(AppendEntriesRequestProto.parseFrom(call.message())));
+            case Transport.APPEND -> append(Transport.limitCommit(parseAppend(call.view())));
             case Transport.SNAPSHOT -> CompletableFuture.completedFuture(install(InstallSnapshotRequestProto.parseFrom(call.message())));
             case Transport.ELECT -> CompletableFuture.completedFuture(campaign(StartLeaderElectionRequestProto.parseFrom(call.message())));
             default -> throw Decoder.unknown("Raft method", call.method());
         };
         return reply.thenApply(MessageLite::toByteArray);
+    }
+
+    /// The entries stay in the bytes that have arrived.
+    private static AppendEntriesRequestProto parseAppend(ByteBuffer message) throws IOException {
+        CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
+        in.enableAliasing(true);
+        return AppendEntriesRequestProto.parseFrom(in);
     }
 
     private LostPromises lost() {
@@ -133,8 +144,8 @@ final class RaftRpcHandler {
         return server.startLeaderElection(request);
     }
 
-    /// Ratis has a repeated append wait for the sync of the first, but takes any append that begins at the same index for a repetition.
-    /// It would then acknowledge entries of a new leader that it has not even stored, so only a true repetition may pass early.
+    /// Ratis acknowledges at once the entries that it has queued before, although they may not be synced. So it gets one append at a time,
+    /// and a repetition shares the response of the first.
     private synchronized CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) throws IOException {
         checkAddressee(request.getServerRequest());
         LostPromises lost = lost();
@@ -143,14 +154,14 @@ final class RaftRpcHandler {
         }
         int count = request.getEntriesCount();
         Span span = new Span(request.getLeaderTerm(), count == 0 ? -1 : request.getEntries(0).getIndex(), count);
-        if (!span.equals(appended)) {
-            awaitAppends();
+        if (count > 0 && span.equals(appended) && !appending.isDone()) {
+            return appending;
         }
-        CompletableFuture<AppendEntriesReplyProto> reply = (!span.equals(appended) && endsBeforeConfiguration(request)
-                ? acknowledgeStored(request) : server.appendEntriesAsync(request)).thenApply(said -> confirm(request, said));
-        appending = appending.isDone() ? reply : CompletableFuture.allOf(appending, reply);
+        awaitAppends();
+        appending = (endsBeforeConfiguration(request) ? acknowledgeStored(request) : server.appendEntriesAsync(request))
+                .thenApply(said -> confirm(request, said));
         appended = span;
-        return reply;
+        return appending;
     }
 
     /// Whether the log has all entries of an append already, and a configuration behind them, as when a later append has overtaken it.

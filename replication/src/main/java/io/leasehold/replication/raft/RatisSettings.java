@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.LeaderElection;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
@@ -23,11 +22,6 @@ final class RatisSettings {
     static final int CACHED_SEGMENTS = 1;
     private static final Duration HURRIED_MIN = Duration.ofMillis(20);
     private static final Duration HURRIED_MAX = Duration.ofMillis(200);
-
-    static {
-        // Without a reporter Ratis registers each metric with JMX, which holds up a start and a new leader.
-        MetricRegistries.global().addReporterRegistration(_ -> { }, _ -> { });
-    }
 
     private RatisSettings() {
     }
@@ -62,8 +56,8 @@ final class RatisSettings {
     private static void setLog(RaftProperties properties) {
         // Otherwise each commit is a further entry. It only lets a member apply its log before it has heard from a leader.
         Log.setLogMetadataEnabled(properties, false);
-        // The default, on which durability rests: without it a follower acknowledges a repeated append before its sync.
-        Log.setAppendEntriesComposeEnabled(properties, true);
+        // RaftRpcHandler passes one append at a time. Ratis would otherwise chain them, through the common pool and another.
+        Log.setAppendEntriesComposeEnabled(properties, false);
         // Each snapshot shrinks the log, as far as its schedule says.
         Log.setPurgeGap(properties, 1);
         // A node has several groups, each with buffers and a cache of its own.

@@ -36,6 +36,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
 
@@ -151,9 +152,11 @@ public final class Transport implements RaftServerRpc {
     }
 
     /// @param term must be durable here first; 0 for a candidate, whose own vote counts only once it leads
-    private byte[] send(int method, RaftRpcRequestProto header, long term, MessageLite message, Duration timeout) throws Undelivered {
+    private byte[] send(int method, RaftRpcRequestProto header, long term, MessageLite message, Duration timeout) throws IOException {
         DurabilityBarrier promises = sender(header).replica().promises();
-        byte[] request = new Request(cluster(), groupOf(header), new Request.Raft(method, message.toByteArray())).encode();
+        int length = message.getSerializedSize();
+        byte[] request = Request.Raft.frame(cluster(), groupOf(header), method, length);
+        message.writeTo(CodedOutputStream.newInstance(request, request.length - length, length));
         NodeAnswer answer;
         try {
             if (term > 0) {

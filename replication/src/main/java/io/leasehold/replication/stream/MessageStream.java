@@ -9,7 +9,9 @@ import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Queue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +33,11 @@ final class MessageStream implements AutoCloseable {
     private final ByteBuffer usual = ByteBuffer.allocate(USUAL_BYTES);
     private @Nullable SelectionKey key;
     // Guarded by this.
+    /// A message that is too long for the usual buffer gets one of its own, without its length.
     private ByteBuffer in = usual;
-    private @Nullable ByteBuffer unsent;
+    /// That of such a message, or 0.
+    private int longBytes;
+    private final Queue<ByteBuffer> unsent = new ArrayDeque<>(2);
 
     /// Takes over a stream over TCP, and closes it if this fails.
     MessageStream(ByteStream stream, LongSupplier clock) throws IOException {
@@ -46,23 +51,30 @@ final class MessageStream implements AutoCloseable {
         }
     }
 
-    /// Writes what the stream takes at once, and leaves the rest to [#receive].
+    /// Writes what the stream takes at once, and leaves the rest to [#receive]. The message must not change meanwhile.
     synchronized void send(byte[] message) throws IOException {
-        if (unsent != null) {
+        if (!unsent.isEmpty()) {
             throw new ProtocolException("a message before it had read the last one");
         }
-        unsent = ByteBuffer.allocate(Integer.BYTES + message.length).putInt(message.length).put(message).flip();
+        int head = Math.min(message.length, USUAL_BYTES - Integer.BYTES);
+        unsent.add(ByteBuffer.allocate(Integer.BYTES + head).putInt(message.length).put(message, 0, head).flip());
+        if (head < message.length) {
+            unsent.add(ByteBuffer.wrap(message, head, message.length - head));
+        }
         if (!flush()) {
             selector.wakeup();
         }
     }
 
     private synchronized boolean flush() throws IOException {
-        if (unsent != null) {
-            stream.write(unsent);
-            unsent = unsent.hasRemaining() ? unsent : null;
+        for (ByteBuffer part = unsent.peek(); part != null; part = unsent.peek()) {
+            stream.write(part);
+            if (part.hasRemaining()) {
+                return false;
+            }
+            unsent.remove();
         }
-        return unsent == null;
+        return true;
     }
 
     /// Waits for the next message, and keeps the interrupt status. After a failure the stream is of no use.
@@ -95,20 +107,50 @@ final class MessageStream implements AutoCloseable {
     }
 
     private synchronized byte @Nullable [] read() throws IOException {
-        if (stream.read(in) == 0 || in.position() < Integer.BYTES) {
+        while (stream.read(in) > 0) {
+            byte[] message = longBytes == 0 ? takeShort() : takeLong();
+            if (message != null) {
+                return message;
+            }
+        }
+        return null;
+    }
+
+    private byte @Nullable [] takeShort() throws ProtocolException {
+        if (in.position() < Integer.BYTES) {
             return null;
         }
         int length = in.getInt(0);
         if (length < 0 || length > MESSAGE_BYTES_MAX || in.position() > Integer.BYTES + length) {
             throw new ProtocolException(in.position() + " bytes for a message of " + Integer.toUnsignedString(length));
         }
-        if (in.position() < Integer.BYTES + length) {
-            in = in.hasRemaining() ? in : ByteBuffer.allocate(Math.min(GROWTH * in.capacity(), Integer.BYTES + length)).put(in.flip());
-            return null;
+        if (in.position() == Integer.BYTES + length) {
+            byte[] message = Arrays.copyOfRange(in.array(), Integer.BYTES, in.position());
+            in.clear();
+            return message;
         }
-        byte[] message = Arrays.copyOfRange(in.array(), Integer.BYTES, in.position());
-        in = usual.clear();
-        return message;
+        if (!in.hasRemaining()) {
+            longBytes = length;
+            grow(Integer.BYTES);
+        }
+        return null;
+    }
+
+    private byte @Nullable [] takeLong() {
+        if (in.position() == longBytes) {
+            byte[] message = in.array();
+            in = usual.clear();
+            longBytes = 0;
+            return message;
+        }
+        if (!in.hasRemaining()) {
+            grow(0);
+        }
+        return null;
+    }
+
+    private void grow(int skipped) {
+        in = ByteBuffer.allocate(Math.min(GROWTH * in.capacity(), longBytes)).put(in.flip().position(skipped));
     }
 
     /// Whether the peer has neither closed its end nor sent anything. No message may be due.

@@ -25,9 +25,40 @@ final class ProposalQueueTest {
         return task;
     }
 
+    /// Takes a batch, and ends its turn.
+    private List<String> take() throws InterruptedException {
+        List<String> batch = backlog.take(FOREVER_NANOS, () -> { });
+        backlog.endTurn(0, 0);
+        return batch;
+    }
+
     private List<String> lingerAndTake(int expected, long nanos) throws InterruptedException {
-        backlog.linger(expected, nanos);
-        return backlog.take();
+        backlog.endTurn(expected - backlog.size(), nanos);
+        return take();
+    }
+
+    @Test
+    void aLoneCallerTakesTheTurn_butNotWhileOthersWaitOrAreExpected() throws InterruptedException {
+        assertThat(backlog.tryTakeTurn()).isTrue();
+        assertThat(backlog.tryTakeTurn()).as("an entry is in flight").isFalse();
+        backlog.endTurn(1, 0);
+        assertThat(backlog.tryTakeTurn()).isTrue();
+        backlog.endTurn(2, 0);
+        assertThat(backlog.tryTakeTurn()).as("two callers are expected").isFalse();
+        backlog.add("a", 1);
+        assertThat(take()).containsExactly("a");
+        backlog.add("b", 1);
+        assertThat(backlog.tryTakeTurn()).as("it would overtake").isFalse();
+    }
+
+    @Test
+    void aSleepingTakerLooksAfterATurnThatAnotherThreadHasTaken() {
+        Future<List<String>> batch = blocked(() -> backlog.take(1000, () -> {
+            backlog.add("after the look", 1);
+            backlog.endTurn(0, 0);
+        }));
+        assertThat(backlog.tryTakeTurn()).isTrue();
+        assertThat(batch).succeedsWithin(LONG).isEqualTo(List.of("after the look"));
     }
 
     @Test
@@ -37,7 +68,7 @@ final class ProposalQueueTest {
         backlog.add("c", 1);
         backlog.add("long", 11);
         backlog.add("d", 1);
-        assertThat(List.of(backlog.take(), backlog.take(), backlog.take(), backlog.take()))
+        assertThat(List.of(take(), take(), take(), take()))
                 .containsExactly(List.of("a", "b"), List.of("c"), List.of("long"), List.of("d"));
     }
 
@@ -48,7 +79,7 @@ final class ProposalQueueTest {
         backlog.add("b", 3);
         backlog.add("c", 1);
 
-        assertThat(List.of(backlog.takeWithin(5, 5), backlog.take(), backlog.take()))
+        assertThat(List.of(backlog.takeWithin(5, 5), take(), take()))
                 .containsExactly(List.of("a", "b"), List.of("long"), List.of("c"));
     }
 
@@ -56,7 +87,7 @@ final class ProposalQueueTest {
     void aWithdrawnRequestIsNotTaken_andLeavesItsRoom() {
         backlog.add("withdrawn", 10);
         backlog.withdraw("withdrawn");
-        Future<List<String>> batch = blocked(backlog::take);
+        Future<List<String>> batch = blocked(this::take);
         backlog.add("a", 1);
         assertThat(batch).succeedsWithin(LONG).isEqualTo(List.of("a"));
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Builds a message: big-endian numbers, and bytes, text and lists that follow their length. Not thread-safe.
 public final class Encoder {
-    private static final int LONG_BYTES = 64 << 10;
+    private static final int LONG_BYTES = 4 << 10;
 
     private ByteBuffer buffer;
     /// What precedes the buffer, if the message has long values. Those are thus copied only once.

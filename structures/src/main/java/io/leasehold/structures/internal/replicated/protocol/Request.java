@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.replicated.protocol;
 
 import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.structures.ObjectType;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
@@ -58,8 +59,25 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     }
 
     /// Carries a message between the replicas of a group: `Data`.
-    @SuppressWarnings("ArrayRecordComponent") // It is not copied, and no code compares requests.
-    public record Raft(int method, byte[] message) implements Body {
+    ///
+    /// @param view of the message, which an append does not copy
+    public record Raft(int method, ByteBuffer view) implements Body {
+        public Raft(int method, byte[] message) {
+            this(method, ByteBuffer.wrap(message));
+        }
+
+        /// Returns a copy.
+        public byte[] message() {
+            byte[] message = new byte[view.remaining()];
+            view.get(view.position(), message);
+            return message;
+        }
+
+        /// Encodes a request whose last `length` bytes the caller then fills with the message.
+        public static byte[] frame(long cluster, int group, int method, int length) {
+            byte[] head = new Request(cluster, group, new Raft(method, new byte[0])).encode();
+            return ByteBuffer.wrap(Arrays.copyOf(head, head.length + length)).putInt(head.length - Integer.BYTES, length).array();
+        }
     }
 
     /// Has the leader run a query on its copy of an object: `Data` or `Failed`.
@@ -199,7 +217,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 2 -> new Authorise(in.i32());
             case 3 -> new Await(in.i32(), in.bool());
             case 4 -> new Describe();
-            case 5 -> new Raft(in.u8(), in.bytes());
+            case 5 -> new Raft(in.u8(), in.view());
             case 6 -> new Names(in.text());
             case 7 -> new Query(in.i32(), in.bool(), in.bytes());
             case 8 -> new Types();
@@ -235,7 +253,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Await await -> out.u8(3).i32(await.slot).bool(await.forRoom);
             case OnLocks locks -> locks.request.encode(out.u8(18));
             case Describe _ -> out.u8(4);
-            case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message);
+            case Raft raft -> out.u8(5).u8(raft.method).bytes(raft.message());
             case Demands _ -> out.u8(11);
             case Names names -> out.u8(6).text(names.after);
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
