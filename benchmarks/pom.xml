@@ -89,11 +89,10 @@
       <artifactId>leasehold-examples</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- The durable nodes of `bench replication`. -->
+    <!-- The durable nodes of `bench replication`, and Ratis for its bare group. -->
     <dependency>
       <groupId>io.leasehold</groupId>
       <artifactId>leasehold-replication</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <!-- Sends the log of Ratis to the JDK's. -->
     <dependency>

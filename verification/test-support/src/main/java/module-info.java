@@ -4,6 +4,9 @@ import org.jspecify.annotations.NullMarked;
 /// It knows nothing of the library.
 @NullMarked
 module io.leasehold.testsupport {
+    requires static jdk.attach;
+    requires static jdk.management;
+    requires static jdk.management.jfr;
     requires static net.jqwik.api;
     requires static org.junit.jupiter.api;
     requires static transitive org.jspecify;

@@ -15,21 +15,23 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Measures a map with three replicas beside etcd and Redis, all on loopback. Each part gets fresh servers and clients.
+/// Measures a map with three replicas beside etcd, Redis and bare Ratis, all on loopback. Each part gets fresh servers and clients.
 @Command(name = "replication", mixinStandardHelpOptions = true, showDefaultValues = true,
         description = "a map on three durable nodes beside three etcd members and Redis with two replicas: reads, writes, fail-over, "
-                + "restart and disk use")
+                + "restart and disk use; and what one write costs, beside bare Ratis")
 public final class ReplicationCommand implements Callable<Integer> {
     /// A fail-over does not depend on the size of the map, and the killed member has less to load.
     private static final int FAILOVER_KEYS_MAX = 1000;
+    /// Each has a stream to bare Ratis, and a member serves 1,024.
+    private static final int WRITERS_MAX = 1000;
 
-    enum Part { READS, WRITES, FAILOVER, RESTART }
+    enum Part { READS, WRITES, FAILOVER, RESTART, COUNTS }
 
     @Option(names = "--parts", split = ",", paramLabel = "PART", description = "what to measure")
     private List<Part> parts = List.of(Part.values());
 
     @Option(names = "--links", split = ",", paramLabel = "LINK",
-            description = "how Leasehold's clients reach the nodes; FAILOVER and RESTART use the first")
+            description = "how Leasehold's clients reach the nodes; FAILOVER and RESTART use the first, and COUNTS uses TCP")
     private List<Link> links = List.of(Link.SHARED_MEMORY, Link.TCP);
 
     @Option(names = "--keys", paramLabel = "N", description = "how many keys the map has in READS and WRITES")
@@ -60,6 +62,9 @@ public final class ReplicationCommand implements Callable<Integer> {
     @Option(names = "--overwrites", paramLabel = "N", description = "how often each entry is overwritten before the second restart")
     private int overwrites = 4;
 
+    @Option(names = "--writers", split = ",", paramLabel = "N", description = "how many threads write in COUNTS")
+    private List<Integer> writers = List.of(1, 16, 512);
+
     @Option(names = "--check", description = "compare with the targets: exit status 1 if one falls short")
     private boolean checks;
 
@@ -69,6 +74,10 @@ public final class ReplicationCommand implements Callable<Integer> {
                 || entries.stream().anyMatch(number -> number < 2) || valueBytes < Long.BYTES || links.contains(Link.LOCAL)) {
             System.err.println("leasehold bench: counts must be at least 1, a map 2 entries, a value 8 bytes, "
                     + "and links SHARED_MEMORY or TCP");
+            return CommandLine.ExitCode.USAGE;
+        }
+        if (writers.stream().anyMatch(number -> number < 1 || number > WRITERS_MAX)) {
+            System.err.println("leasehold bench: writers must be 1 to " + WRITERS_MAX);
             return CommandLine.ExitCode.USAGE;
         }
         System.out.printf(Locale.ROOT, "leasehold bench replication%n%s; keys of 16 B, values of %,d B%n", RunOptions.describeMachine(),
@@ -86,6 +95,10 @@ public final class ReplicationCommand implements Callable<Integer> {
                                 .measure());
                 case RESTART -> new ReplicationRestart(entries.stream().sorted().map(this::data).toList(), links.getFirst(), overwrites)
                         .measure();
+                case COUNTS -> {
+                    new ReplicationCounts(writers.stream().distinct().toList(), rounds, Duration.ofSeconds(warmUpSeconds), turn).measure();
+                    yield List.of();
+                }
             });
         }
         return RunOptions.judge(targets, checks, System.out);

@@ -2,6 +2,7 @@ package io.leasehold.benchmarks.command;
 
 import io.leasehold.benchmarks.process.Host;
 import io.leasehold.benchmarks.process.Resources;
+import io.leasehold.benchmarks.subject.BareRatis;
 import io.leasehold.benchmarks.subject.EtcdCluster;
 import io.leasehold.benchmarks.subject.LeaseholdQuorum;
 import io.leasehold.benchmarks.subject.Peer;
@@ -13,6 +14,7 @@ import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.Quorum;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
+import io.leasehold.testsupport.ProcessMeter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -25,6 +27,7 @@ import java.util.stream.IntStream;
 final class ReplicationStage implements AutoCloseable {
     static final String ETCD = "etcd";
     static final String REDIS = "Redis";
+    static final String RATIS = "bare Ratis";
     private static final int CLIENT_MEBIBYTES = 1024;
 
     private final Resources resources = new Resources();
@@ -77,6 +80,15 @@ final class ReplicationStage implements AutoCloseable {
         Optional<String> obstacle = Peer.REDIS_JEDIS.obstacle();
         System.out.println(obstacle.orElse(ReplicatedRedis.SETTINGS));
         return obstacle.isPresent() ? Optional.empty() : Optional.of(ReplicatedRedis.start(host, resources));
+    }
+
+    BareRatis bareRatis() throws IOException {
+        System.out.println(BareRatis.SETTINGS);
+        return BareRatis.start(host, resources);
+    }
+
+    ProcessMeter meter(List<Long> pids) throws IOException {
+        return resources.add(ProcessMeter.attach(pids));
     }
 
     private <Q extends Quorum> Q started(Q quorum) throws Exception {

@@ -11,6 +11,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
+import io.leasehold.testsupport.ProcessMeter;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
@@ -47,6 +48,11 @@ public final class LeaseholdQuorum implements Quorum {
     /// Has the members that start from now on apply the operations of objects on so many threads.
     public void applyOn(int threads) {
         javaOptions = List.of("-Dleasehold.objects.threads=" + threads);
+    }
+
+    /// Lets a [ProcessMeter] attach to the members that start from now on.
+    public void allowMeter() {
+        javaOptions = List.of(ProcessMeter.OPTION);
     }
 
     /// Gives further arguments to the members that start from now on.
