@@ -253,6 +253,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         if (request.body() instanceof Request.Page page) {
             return exports.page(call.principal(), page, proposer.replica());
         }
+        if (request.body() instanceof Request.Successor asked) {
+            return proposer.replica().leaders().await(asked, proposer::redirect);
+        }
         if (!proposer.isLeader()) {
             return CompletableFuture.completedFuture(proposer.redirect());
         }
@@ -387,7 +390,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             case Request.Errand errand -> errand.slot();
             case Request.Describe _, Request.Types _, Request.Checkup _, Request.Raft _, Request.Names _, Request.Demands _,
                     Request.Export _, Request.Page _, Request.OnLocks _, Request.HeapRoom _, Request.Shortage _,
-                    Request.MemoryShares _, Request.LogRevision _, Request.Conduct _, Request.Vet _ ->
+                    Request.MemoryShares _, Request.LogRevision _, Request.Conduct _, Request.Vet _, Request.Successor _ ->
                 throw new IllegalStateException("served before");
         };
         Place place = new Place(request.group(), slot);

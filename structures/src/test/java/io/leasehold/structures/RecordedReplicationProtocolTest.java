@@ -84,6 +84,13 @@ final class RecordedReplicationProtocolTest implements RunSeed.Reported {
     }
 
     @Test
+    void theQuestionForASuccessorHasTheRecordedBytes() {
+        Request request = new Request(6, 7, new Request.Successor(40));
+        assertThat(request.encode()).asHexString().isEqualTo("01000000000000000600000007" + "2C" + "00000028");
+        assertThat(Request.decode(request.encode())).isEqualTo(request);
+    }
+
+    @Test
     void aCheckupHasTheRecordedBytes() {
         assertThat(new Request(6, 7, new Request.Checkup()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "09");
         assertThat(new Request(6, 7, new Request.HeapRoom()).encode()).asHexString().isEqualTo("01000000000000000600000007" + "14");

@@ -80,7 +80,8 @@ final class Heartbeats {
     synchronized void add(LogAppender appender) {
         int member = Names.node(appender.getFollowerId());
         if (!appenders.containsKey(member)) {
-            Threads.daemon("leasehold-heartbeats-" + member).start(() -> run(member));
+            // The start of a thread waits for a processor, and a new leader must not.
+            Threads.upkeep("leasehold-heartbeats").start(() -> Threads.daemon("leasehold-heartbeats-" + member).start(() -> run(member)));
         }
         appenders.computeIfAbsent(member, _ -> new ArrayList<>()).add(appender);
     }

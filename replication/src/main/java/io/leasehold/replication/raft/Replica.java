@@ -56,6 +56,7 @@ public final class Replica extends BaseStateMachine {
     private final ReentrantLock lock = new ReentrantLock();
     /// They wait under the number of the group, since any entry may meet their conditions.
     private final ParkedRequests<Integer, BooleanSupplier, Boolean> watches = new ParkedRequests<>();
+    private final LeaderWatch leaders = new LeaderWatch();
     /// `null` while a snapshot loads, and after the end.
     private volatile @Nullable GroupStateMachine machine;
     /// When this replica last applied an authority, or something that may hide one.
@@ -366,6 +367,11 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
         node.activity().note();
+        leaders.confirm(Names.node(leader));
+    }
+
+    public LeaderWatch leaders() {
+        return leaders;
     }
 
     @Override

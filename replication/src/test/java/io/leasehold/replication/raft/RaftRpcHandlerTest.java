@@ -35,10 +35,13 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -86,7 +89,10 @@ final class RaftRpcHandlerTest {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final AtomicInteger claims = new AtomicInteger();
     private final AtomicInteger probes = new AtomicInteger();
+    private final AtomicLong skippedNanos = new AtomicLong();
     private volatile boolean isLeaderThere;
+    private volatile boolean isLeaderLate;
+    private volatile Runnable duringProbe = () -> { };
     private volatile NodeAnswer verdict = new NodeAnswer.Unsure();
     private volatile LostPromises lost = LostPromises.NONE;
     private DataDirectory data;
@@ -126,7 +132,8 @@ final class RaftRpcHandlerTest {
 
     private GroupContext context(Random random, Duration electionTimeout) {
         return new GroupContext(new Tables(client.session(), Payers.unlimited(), SystemSources.PACING, random, _ -> { }),
-                ObjectHost.load(System::nanoTime), System::nanoTime, () -> OptionalLong.of(System.currentTimeMillis() * 1000), random,
+                ObjectHost.load(System::nanoTime), () -> System.nanoTime() + skippedNanos.get(),
+                () -> OptionalLong.of(System.currentTimeMillis() * 1000), random,
                 _ -> 0, new Timeouts(electionTimeout), () -> false, () -> NodeHealth.WELL, new Activity(System::nanoTime), new Guard(),
                 logged -> logged, failure::complete);
     }
@@ -146,8 +153,12 @@ final class RaftRpcHandlerTest {
             claims.incrementAndGet();
             return new Response(0, verdict).encode();
         }
-        if (body instanceof Request.Describe && isLeaderThere) {
+        if (body instanceof Request.Describe && isLeaderLate) {
             probes.incrementAndGet();
+            skippedNanos.addAndGet(timeout.toNanos());
+        } else if (body instanceof Request.Describe && isLeaderThere) {
+            probes.incrementAndGet();
+            duringProbe.run();
             return new Response(0, new NodeAnswer.Status(0, 0, Layout.UNFOUNDED, List.of())).encode();
         }
         throw NodeUnavailableException.of("node " + node + " does not respond within " + timeout, null);
@@ -427,6 +438,90 @@ final class RaftRpcHandlerTest {
 
         verdict = new NodeAnswer.Data(new byte[] {1});
         suspectLeaderUntil("it has called an election", () -> term() > 1);
+    }
+
+    @Test
+    void aLeaderThatIsOnlyLateIsNeitherSucceededNorGivenUp() {
+        isLeaderLate = true;
+        verdict = new NodeAnswer.Data(new byte[] {1});
+
+        suspectLeaderUntil("it has waited for the leader in vain", () -> probes.get() > 1 || claims.get() > 0);
+
+        assertThat(claims).hasValue(0);
+        assertThat(yieldsToNode2(1)).isFalse();
+        assertThat(term()).isOne();
+    }
+
+    /// Its first election comes early, and makes it forget a leader that has not called since.
+    private void followNode1() {
+        disk.countDown();
+        Await.until(LONG, "it follows", () -> append(1, "entry").thenApply(_ -> confirms(GROUP, 1, -1)).join());
+    }
+
+    private void awaitClaim(Runnable cause) {
+        Await.until(LONG, "it has claimed the vacancy", () -> {
+            if (groups.progress().getFirst().leader() != 1) {
+                followNode1();
+                cause.run();
+            }
+            return claims.get() > 0;
+        });
+    }
+
+    @Test
+    void aHangUpCountsThatComesWhileTheLeaderStillResponds() {
+        duringProbe = () -> {
+            isLeaderThere = false;
+            groups.suspect(1);
+        };
+        awaitClaim(() -> {
+            isLeaderThere = true;
+            groups.suspect(1);
+        });
+    }
+
+    @Test
+    void aFollowerRepeatsAClaimThatTooFewHaveJudged() {
+        awaitClaim(() -> groups.suspect(1));
+        Await.until(LONG, "it has asked again", () -> {
+            append(1, "entry").join();
+            return claims.get() > 1;
+        });
+    }
+
+    @Test
+    void aFollowerThatGoesFirstClaimsTheVacancy_evenIfItHasSeenNoHangUp() {
+        awaitClaim(() -> assertThat(yieldsToNode2(0)).isFalse());
+    }
+
+    private CompletableFuture<NodeAnswer> successor() {
+        Proposer proposer = groups.proposer(GROUP);
+        return proposer.replica().leaders().await(new Request.Successor(Integer.MAX_VALUE), proposer::redirect).thenApply(Response::answer);
+    }
+
+    /// A wait that only its time ends names no leader.
+    @Test
+    void aClientWaitsForASuccessorOnlyWhileTheReplicaMissesItsLeader() {
+        NodeAnswer first = new NodeAnswer.NotLeader(1);
+        disk.countDown();
+        Await.until(LONG, "it names its leader at once", () -> append(1, "entry").thenApply(_ -> first.equals(successor().getNow(null)))
+                .join());
+
+        isLeaderThere = true;
+        BlockingQueue<CompletableFuture<NodeAnswer>> waits = new LinkedBlockingQueue<>();
+        duringProbe = () -> Stream.of(successor()).filter(wait -> !wait.isDone()).forEach(waits::add);
+        suspectLeaderUntil("a response of the leader ends a wait", () -> !waits.isEmpty() && first.equals(waits.remove().join()));
+
+        isLeaderThere = false;
+        suspectLeaderUntil("the time ends a wait", () -> successor().join().equals(new NodeAnswer.NotLeader(-1)));
+
+        AtomicInteger term = new AtomicInteger(1);
+        Await.until(LONG, "the next leader ends a wait", () -> {
+            groups.suspect(term.get());
+            CompletableFuture<NodeAnswer> next = successor();
+            append(term.incrementAndGet()).join();
+            return next.join().equals(new NodeAnswer.NotLeader(term.get()));
+        });
     }
 
     private boolean yieldsToNode2(long lastIndex) {

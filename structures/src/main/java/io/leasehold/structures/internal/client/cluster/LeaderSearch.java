@@ -29,6 +29,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,8 @@ final class LeaderSearch {
     private static final int UNASKED_BYTES_MAX = 2 << 20;
     private static final long PAUSE_MIN_NANOS = 2_000_000;
     private static final long PAUSE_MAX_NANOS = 40_000_000;
+    /// A replica holds the question for the next leader so long. The others may have elected one without it, so this is short.
+    private static final int WATCH_MILLIS = 100;
     private static final int ROUNDS_PER_LAYOUT = 8;
     private static final int CAUSES_MAX = 5;
     private static final Duration CAUSE_TIMEOUT = Duration.ofNanos(ClusterClient.ATTEMPT_NANOS);
@@ -61,6 +64,8 @@ final class LeaderSearch {
     private int rounds;
     /// The leader according to the last node that has redirected the request.
     private int namedLeader = -1;
+    /// The node that has named it, until the round ends; -1 if none has.
+    private int witness = -1;
     private boolean isInDoubt;
     private boolean isTentative;
     /// Why a leader has suspended the object, if one has. It explains a timeout better than the failure of another node does.
@@ -122,12 +127,13 @@ final class LeaderSearch {
             int hint = -1;
             try {
                 int leader = asksFirst ? askForLeader() : node;
-                Response response = leader == node ? call(request, changes) : new Response(0, new NodeAnswer.NotLeader(leader));
+                Response response = leader == node ? call(node, request, changes) : new Response(0, new NodeAnswer.NotLeader(leader));
                 failures.remove(node);
                 switch (response.answer()) {
                     case NodeAnswer.NotLeader(int other) -> {
                         hint = other;
                         namedLeader = other;
+                        witness = node;
                     }
                     case NodeAnswer.Unsure _ -> isInDoubt = changes;
                     case NodeAnswer.Suspended(boolean isLogged, String reason) -> {
@@ -139,6 +145,7 @@ final class LeaderSearch {
                     }
                     default -> {
                         Stake.noteLeader();
+                        peers.mendLinks();
                         return response;
                     }
                 }
@@ -182,19 +189,19 @@ final class LeaderSearch {
 
     /// The leader as the node knows it, or -1. A node without the group counts as leader, since only the request learns why it has none.
     private int askForLeader() {
-        NodeAnswer answer = call(new Request(peers.cluster(), group, new Request.Describe()).encode(), false).answer();
+        NodeAnswer answer = call(node, new Request(peers.cluster(), group, new Request.Describe()).encode(), false).answer();
         List<NodeAnswer.Progress> replicas = answer instanceof NodeAnswer.Status status ? status.replicas() : List.of();
         return replicas.stream().filter(replica -> replica.group() == group).mapToInt(NodeAnswer.Progress::leader).findAny().orElse(node);
     }
 
-    private Response call(byte[] request, boolean isChange) {
+    private Response call(int callee, byte[] request, boolean isChange) {
         long startNanos = deadline.elapsedNanos();
         long limitNanos = attemptNanos + NANOS_PER_BYTE * request.length;
         // The last moments of the timeout are too short even for a refusal, and would put a change in doubt that no node has taken.
         RetryDeadline end = isChange && !isInDoubt ? deadline.leaving(ClusterClient.ATTEMPT_NANOS) : deadline;
         try {
             Duration timeout = Duration.ofNanos(Math.clamp(end.remainingNanos(), 1, limitNanos));
-            return isChange ? peers.callLeader(node, group, request, timeout, end) : peers.call(node, request, timeout);
+            return isChange ? peers.callLeader(callee, group, request, timeout, end) : peers.call(callee, request, timeout);
         } catch (NodeUnavailableException | OutcomeUnknownException e) {
             if (e.getCause() instanceof CapacityException refusal && Backpressure.isTooLong(refusal)) {
                 throw refusal;
@@ -219,16 +226,44 @@ final class LeaderSearch {
         if (!untried.isEmpty()) {
             return untried.get(random.nextInt(untried.size()));
         }
+        int successor = isVacant() ? awaitSuccessor() : -1;
+        witness = -1;
+        tried.clear();
+        if (successor != namedLeader && holders.contains(successor)) {
+            return successor;
+        }
         // The group may have moved to nodes that this client has not heard of.
-        if (rounds++ % ROUNDS_PER_LAYOUT == 0 || (hint >= 0 && !holders.contains(hint))) {
+        if (rounds++ % ROUNDS_PER_LAYOUT == 0 || IntStream.of(hint, successor).anyMatch(one -> one >= 0 && !holders.contains(one))) {
             peers.refresh();
         }
         if (binding != null && rounds % ROUNDS_PER_LAYOUT == 0) {
             isGone = binding.isGone();
         }
         deadline.pacing().backOff(rounds - 1, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
-        tried.clear();
         return next(-1);
+    }
+
+    /// Whether a replica has named no leader in this round, or one that is out of reach, and enough respond to elect another.
+    private boolean isVacant() {
+        LeaseException failure = failures.get(namedLeader);
+        return witness >= 0 && !isOutage() && (namedLeader < 0 || (failure != null && !Rejections.isOfCapacity(failure)));
+    }
+
+    /// Waits at that replica for the next leader, which saves the rest of a pause and the rounds in between. The request itself must not
+    /// wait there: a caller that leaves meanwhile, or a connection that breaks, would put it in doubt.
+    ///
+    /// @return -1 if there is none yet, or the node runs 0.5.0
+    private int awaitSuccessor() {
+        if (deadline.remaining().toMillis() < 2 * WATCH_MILLIS) {
+            return -1;
+        }
+        byte[] question = new Request(peers.cluster(), group, new Request.Successor(WATCH_MILLIS)).encode();
+        try {
+            return call(witness, question, false).answer() instanceof NodeAnswer.NotLeader(int leader) ? leader : -1;
+        } catch (LeaseException | IllegalStateException _) {
+            // The next attempt finds the cause.
+            return -1;
+        }
     }
 
     /// While most of its nodes respond, a group without a leader is about to get one: it is new, or amid an election or a hand-over.

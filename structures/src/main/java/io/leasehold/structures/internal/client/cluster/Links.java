@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -30,12 +31,16 @@ import org.jspecify.annotations.Nullable;
 public final class Links {
     /// A node that has refused a connection is left alone for so long.
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long MEND_NANOS = TimeUnit.SECONDS.toNanos(1);
     /// The first try may find a link that has gone idle.
     private static final int HOLD_TRIES = 2;
 
     private final IntFunction<List<Supplier<Session>>> routes;
     private final LongSupplier clock;
     private final Map<Integer, Attempt> attempts = new ConcurrentHashMap<>();
+    /// The nodes that it has had a link to for good.
+    private final Set<Integer> kept = ConcurrentHashMap.newKeySet();
+    private volatile long mendedNanos;
 
     /// An open session, and the way to call its node.
     ///
@@ -51,6 +56,7 @@ public final class Links {
     public Links(IntFunction<List<Supplier<Session>>> routes, LongSupplier clock) {
         this.routes = routes;
         this.clock = clock;
+        mendedNanos = clock.getAsLong();
     }
 
     /// The link to a node. Its session never goes idle from now on, so a replicated structure does not depend on room for another.
@@ -58,7 +64,26 @@ public final class Links {
     /// @throws NodeUnavailableException if there is none within `wait`
     /// @throws IllegalStateException if the program has closed its session
     public Link to(int node, Duration wait) {
-        return hold(node, wait, true);
+        Link link = hold(node, wait, true);
+        if (!kept.contains(node)) {
+            kept.add(node);
+        }
+        return link;
+    }
+
+    boolean isMendingDue() {
+        return clock.getAsLong() - mendedNanos >= MEND_NANOS;
+    }
+
+    /// Connects again, in the background, to those of `members` whose links have ended. A member that is back may soon lead, and the
+    /// client would otherwise connect amid the fail-over.
+    void mend(List<Integer> members) {
+        mendedNanos = clock.getAsLong();
+        for (int node : members) {
+            if (kept.contains(node)) {
+                Attempt _ = attempt(node, true);
+            }
+        }
     }
 
     /// Applies `use` to the link to a node that the client may never need again, so its session may go idle afterwards. It fails as

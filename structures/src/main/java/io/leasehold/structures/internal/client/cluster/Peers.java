@@ -229,6 +229,13 @@ public final class Peers {
         return links.to(node, CONNECT_WAIT);
     }
 
+    /// See [Links#mend].
+    void mendLinks() {
+        if (links.isMendingDue()) {
+            links.mend(holders(Place.CATALOGUE.group()));
+        }
+    }
+
     /// As [#link], without waiting for a connection.
     Links.Link openLink(int node) {
         return links.to(node, Duration.ZERO);

@@ -50,6 +50,11 @@ public record Request(long cluster, int group, Body body, Premise premise) {
     public record Describe() implements Body {
     }
 
+    /// Asks any replica after 0.5.0 who leads: `NotLeader`, which may name the node itself. A replica that has no leader, or doubts that
+    /// its leader lives, first waits for one. It names none after `millis` or a second.
+    public record Successor(int millis) implements Body {
+    }
+
     /// Asks the leader of the catalogue for the next structures by name that the caller may read: `Data`, a list of [Structure].
     public record Names(String after) implements Body {
     }
@@ -237,6 +242,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case 35 -> new Fetch(in.i32(), in.list(Decoder::bytes));
             case 36 -> new Clear(Command.decode(in), in.i32(), in.i32());
             case 40 -> new Follow(in.i64(), new Query(in.i32(), in.bool(), in.bytes()));
+            case 44 -> new Successor(in.i32());
             default -> throw Decoder.unknown("request", code);
         };
     }
@@ -258,6 +264,7 @@ public record Request(long cluster, int group, Body body, Premise premise) {
             case Names names -> out.u8(6).text(names.after);
             case Query query -> out.u8(7).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
             case Follow(long seen, Query query) -> out.u8(40).i64(seen).i32(query.slot).bool(query.trustsClocks).bytes(query.operation);
+            case Successor successor -> out.u8(44).i32(successor.millis);
             case Types _ -> out.u8(8);
             case Checkup _ -> out.u8(9);
             case LogRevision _ -> out.u8(12);

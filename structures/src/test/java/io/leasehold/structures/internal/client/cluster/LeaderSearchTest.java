@@ -50,6 +50,10 @@ final class LeaderSearchTest implements Pacing {
     private boolean losesFirstResponse;
     private long electedNanos;
     private boolean waits = true;
+    private int formerLeader = -1;
+    private boolean holdsQuestions = true;
+    private boolean losesQuestions;
+    private int pauses;
 
     @Override
     public LongSupplier clock() {
@@ -63,6 +67,7 @@ final class LeaderSearchTest implements Pacing {
 
     @Override
     public void pause(long nanos) {
+        pauses++;
         nowNanos += nanos;
     }
 
@@ -80,7 +85,7 @@ final class LeaderSearchTest implements Pacing {
         if (down.contains(node)) {
             throw NodeUnavailableException.of("the connection was refused", null);
         }
-        pause(Math.min(roundTrip.toNanos(), timeout.toNanos()));
+        nowNanos += Math.min(roundTrip.toNanos(), timeout.toNanos());
         if (timeout.compareTo(roundTrip) < 0) {
             throw OutcomeUnknownException.of("its timeout passed", null);
         }
@@ -93,16 +98,32 @@ final class LeaderSearchTest implements Pacing {
             return new NodeAnswer.Status(0, 0, Layout.UNFOUNDED,
                     isDestroyed ? List.of(catalogue) : List.of(catalogue, new NodeAnswer.Progress(GROUP, leader, 1, 0, 0, NODES)));
         }
+        if (body instanceof Request.Successor asked) {
+            return successor(asked);
+        }
         writtenTo.add(node);
         if (smallHeaps.contains(node)) {
             throw NodeUnavailableException.of("it refuses",
                     CapacityException.of(Backpressure.describeTooLong(1 << 20, 4 << 20, 3 << 20)));
         }
         if (nowNanos < electedNanos) {
-            return new NodeAnswer.NotLeader(-1);
+            return new NodeAnswer.NotLeader(formerLeader);
         }
         return isDestroyed ? new NodeAnswer.Missing("it was destroyed") : node == leader ? new NodeAnswer.Value(0)
                 : new NodeAnswer.NotLeader(leader);
+    }
+
+    private NodeAnswer successor(Request.Successor asked) {
+        if (losesQuestions) {
+            throw OutcomeUnknownException.of("the connection broke", null);
+        }
+        if (!holdsQuestions) {
+            return new NodeAnswer.Invalid("as 0.5.0 does");
+        }
+        long endNanos = nowNanos + Duration.ofMillis(asked.millis()).toNanos();
+        boolean isNews = leader >= 0 && electedNanos <= endNanos;
+        nowNanos = isNews ? Math.max(nowNanos, electedNanos) : endNanos;
+        return new NodeAnswer.NotLeader(isNews ? leader : -1);
     }
 
     private NodeAnswer write(int bytes) {
@@ -178,6 +199,42 @@ final class LeaderSearchTest implements Pacing {
         electedNanos = TIMEOUT.minusMillis(200).toNanos();
 
         assertThat(write(1)).isEqualTo(new NodeAnswer.Value(0));
+    }
+
+    private void killLeader() {
+        roundTrip = Duration.ofMillis(1);
+        down = List.of(0);
+        leader = 2;
+        electedNanos = Duration.ofMillis(30).toNanos();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0})
+    void aWriteWaitsAtAReplicaForTheNextLeader_andGoesStraightThere(int stillNamed) {
+        killLeader();
+        formerLeader = stillNamed;
+
+        assertThat(write(1)).isEqualTo(new NodeAnswer.Value(0));
+        assertThat(pauses).isZero();
+        assertThat(writtenTo).containsExactlyInAnyOrder(1, 2, 2);
+    }
+
+    @Test
+    void aWritePausesBetweenItsRoundsAtReplicasOfAnEarlierRelease() {
+        killLeader();
+        holdsQuestions = false;
+
+        assertThat(write(1)).isEqualTo(new NodeAnswer.Value(0));
+        assertThat(pauses).isGreaterThan(1).isGreaterThanOrEqualTo(writtenTo.size() / 2 - 1);
+    }
+
+    @Test
+    void aWaitThatBreaksPutsNoWriteInDoubt() {
+        killLeader();
+        leader = -1;
+        losesQuestions = true;
+
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
     }
 
     @Test
