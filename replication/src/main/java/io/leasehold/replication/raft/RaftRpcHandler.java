@@ -183,6 +183,9 @@ final class RaftRpcHandler {
     }
 
     private void awaitAppends() throws IOException {
+        if (appending.isDone()) {
+            return;
+        }
         try {
             Uninterruptibles.getUninterruptibly(appending, node.timeouts().append());
         } catch (ExecutionException _) {

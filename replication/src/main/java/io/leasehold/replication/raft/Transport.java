@@ -59,6 +59,7 @@ public final class Transport implements RaftServerRpc {
     private final Peers peers;
     private final IntFunction<@Nullable RunningReplica> replicas;
     private final GroupContext node;
+    private final Duration appendTimeout;
     private final Heartbeats heartbeats;
     private final Abdication abdication = new Abdication();
 
@@ -114,6 +115,7 @@ public final class Transport implements RaftServerRpc {
         this.peers = peers;
         this.replicas = replicas;
         this.node = node;
+        appendTimeout = node.timeouts().append();
         heartbeats = new Heartbeats(peers, node);
     }
 
@@ -200,7 +202,7 @@ public final class Transport implements RaftServerRpc {
             syncFirstIfMembersChange(request);
         }
         return AppendEntriesReplyProto.parseFrom(
-                send(APPEND, request.getServerRequest(), request.getLeaderTerm(), limitCommit(request), node.timeouts().append()));
+                send(APPEND, request.getServerRequest(), request.getLeaderTerm(), limitCommit(request), appendTimeout));
     }
 
     /// Ratis sends entries while it syncs them, so a follower may have more than its leader after a crash. One that is leaving the group

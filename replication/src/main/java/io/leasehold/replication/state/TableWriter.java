@@ -61,6 +61,7 @@ final class TableWriter {
     /// Ends a series of changes. The table's handle counts as a writer for those of the resident engine too, since the node compacts a
     /// table when its last writer has left.
     void endChanges() {
+        resident.trim();
         if (resident.takeHasWritten()) {
             table.countAsWriter();
         }

@@ -25,7 +25,7 @@ final class MessageStream implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(MessageStream.class.getName());
     private static final int USUAL_BYTES = 32 << 10;
     /// The buffer grows by this factor with what arrives, so that a length alone takes no memory.
-    private static final int GROWTH = 8;
+    private static final int GROWTH = 32;
 
     private final ByteStream stream;
     private final LongSupplier clock;

@@ -3,6 +3,7 @@ package io.leasehold.replication.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Ints;
+import com.sun.management.ThreadMXBean;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Command;
@@ -14,6 +15,7 @@ import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -249,12 +251,13 @@ final class GroupStateMachineTest implements RunSeed.Reported {
                 .isEqualTo(new NodeAnswer.Value(before.size()));
     }
 
-    /// The one-sided engine goes on from the subtable of the long row, wherever that lies, while subtables merge behind both.
+    /// The one-sided engine goes on from the page with the longest row, wherever that lies, while subtables merge behind both.
     @ParameterizedTest
     @ValueSource(ints = {0, 10, 20, 30})
     void aSnapshotHasEachRowThatStaysOnce_whicheverEngineReadsIt(int longKey) {
         int keys = 6000;
-        IntStream.range(0, keys).forEach(key -> edit(ROOM, key, Edit.Action.WRITE, new byte[key == longKey ? 40_000 : 4]));
+        IntStream.range(0, keys).forEach(key -> edit(ROOM, key, Edit.Action.WRITE,
+                new byte[key == longKey ? 300_000 : key % 40 == longKey ? 100_000 : 4]));
         List<Integer> found = new ArrayList<>();
 
         ((Structures) machine.contents()).find(MAP).capture().writeTo(record -> {
@@ -270,6 +273,29 @@ final class GroupStateMachineTest implements RunSeed.Reported {
         assertThat(found).filteredOn(key -> key % 10 == 0).hasSize(keys / 10);
     }
 
+    /// The one-sided engine would copy each value four times.
+    @Test
+    void theResidentEngineWritesAndScansValuesOf64KiB() {
+        int keys = 100;
+        byte[] value = new byte[64 << 10];
+        List<Entry> entries = IntStream.range(0, 2 * keys).mapToObj(i -> new Entry(1, 1, ROOM, List.of(new Entry.Run(Command.repeatable(MAP,
+                new Operation.Edits(List.of(new Edit(Ints.toByteArray(i % keys), Edit.Condition.ALWAYS, Edit.NOTHING, Edit.Action.WRITE,
+                        value, 0, false)))))))).toList();
+        entries.subList(0, keys).forEach(entry -> machine.apply(entry, ++index));
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        List<Integer> lengths = new ArrayList<>();
+
+        long start = threads.getCurrentThreadAllocatedBytes();
+        entries.subList(keys, 2 * keys).forEach(entry -> machine.apply(entry, ++index));
+        long written = threads.getCurrentThreadAllocatedBytes();
+        machine.capture().writeTo(record -> lengths.add(record.length));
+        long scanned = threads.getCurrentThreadAllocatedBytes();
+
+        assertThat(lengths).filteredOn(length -> length > value.length).hasSize(keys);
+        assertThat(List.of(written - start, scanned - written)).allSatisfy(
+                bytes -> assertThat((double) bytes / keys / value.length).as("copies of a value").isLessThan(2.5));
+    }
+
     /// The resident engine leaves a long row to the one-sided one, which writes at the end of the entry.
     @Test
     void theEditsOfAnEntrySeeEachOther_whicheverEngineMakesThem() {
@@ -280,7 +306,7 @@ final class GroupStateMachineTest implements RunSeed.Reported {
             List<byte[]> previous = new ArrayList<>();
             for (int i = random.nextInt(300); i >= 0; i--) {
                 int key = random.nextInt(20);
-                byte[] value = new byte[random.nextInt(200) == 0 ? 40_000 : 1 + random.nextInt(100)];
+                byte[] value = new byte[random.nextInt(200) == 0 ? 300_000 : 1 + random.nextInt(random.nextInt(50) == 0 ? 99_999 : 100)];
                 random.nextBytes(value);
                 boolean removes = random.nextInt(4) == 0;
                 edits.add(new Edit(Ints.toByteArray(key), Edit.Condition.ALWAYS, Edit.NOTHING,

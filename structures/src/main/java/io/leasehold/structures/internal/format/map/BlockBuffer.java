@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// Holds one [KeyValueBlock] on the Java heap, for the resident engine. A client may change a block in the node's memory at any time, so
 /// the engine checks and uses only such a copy. It is reused from block to block, and allocates only to grow. Not thread-safe.
 public final class BlockBuffer {
+    /// The array of a longer block is soon [given up][#trim], so it gets little room to spare.
+    private static final int LONG_BYTES = 64 << 10;
+
     private final CRC32C check = new CRC32C();
     private byte[] bytes = {};
     private ByteBuffer fields = ByteBuffer.wrap(bytes);
@@ -40,7 +43,7 @@ public final class BlockBuffer {
         length = newLength;
         longValue = null;
         if (bytes.length < length) {
-            bytes = new byte[Integer.highestOneBit(length) * 2];
+            bytes = new byte[length < LONG_BYTES ? Integer.highestOneBit(length) * 2 : length + length / 8];
             fields = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
             value = ByteBuffer.wrap(bytes);
         }

@@ -20,6 +20,7 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Expired;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +46,7 @@ public final class ResidentMap {
 
     private final ResidentMemory memory;
     private final boolean hasRivals;
-    private final int readBytesMax;
+    private int readBytesMax;
     private final MapRoot root;
     private final long firstWord;
     private final Hasher64 hasher;
@@ -156,7 +157,7 @@ public final class ResidentMap {
 
     /// Sets the value that [#tryStore] writes, which stays in `bytes` until the operation ends.
     public void value(byte[] bytes, int at, int length, long expiry) {
-        if (KeyValueBlock.bytes(keyBytes, length) > readBytesMax) {
+        if (KeyValueBlock.bytes(keyBytes, length) > (root.traits().isManaged() ? readBytesMax : READ_BYTES_MAX)) {
             made.fillInPart(source, keyAt, keyBytes, bytes, at, length);
         } else {
             made.fill(source, keyAt, keyBytes, bytes, at, length);
@@ -227,6 +228,11 @@ public final class ResidentMap {
     public @Nullable BlockBuffer find(boolean withValue) {
         readsValue = withValue;
         return (expected != NONE && isInExpectedSlot()) || NoInline.test(ResidentMap::lookUp, this) ? found : null;
+    }
+
+    /// Has [#find] and [#scan] copy blocks of up to so many bytes.
+    void readBlocksUpTo(int bytes) {
+        readBytesMax = Math.max(READ_BYTES_MAX, bytes);
     }
 
     /// Has [#find] leave a long value to [#putValue], instead of declining it.
@@ -472,27 +478,44 @@ public final class ResidentMap {
         return pair.withBucket(subtable, slot);
     }
 
-    /// Shows `action` the entries from a [position][HashBits#position] to the end of their subtable, and returns the position there. It
-    /// declines a subtable whose entries have more than `bytesMax` together.
+    /// Shows `action` the entries from a [position][HashBits#position] to the end of their subtable, or about `bytesMax` of them, and
+    /// returns the position behind those.
     int scan(int position, int bytesMax, Consumer<BlockBuffer> action) {
         ResidentSubtable table = resizer().read(HashBits.position(position));
         table.readHashes();
-        long bytes = 0;
+        long[] order = new long[table.words.length];
+        int count = 0;
         for (int i = 0; i < table.words.length; i++) {
             if (table.isEntry(i) && HashBits.position(table.hash(i)) >= position) {
-                candidate = table.words[i];
-                bytes += (long) SlotWord.units(candidate) * Memory.GRANULE;
-                if (bytes > bytesMax || SlotWord.units(candidate) == SlotWord.LARGE) {
-                    throw new Declined("the entries are too long");
-                }
-                found.read(memory, SlotWord.address(candidate), SlotWord.units(candidate) * Memory.GRANULE);
-                if (!found.isKeyIntact() || found.firstWord() != firstWord || !found.isValueIntact()) {
-                    throw Declined.damaged("a block is not intact");
-                }
-                action.accept(found);
+                order[count++] = (long) HashBits.position(table.hash(i)) << Integer.SIZE | i;
             }
         }
+        Arrays.sort(order, 0, count);
+        long bytes = 0;
+        for (int i = 0; i < count; i++) {
+            if (bytes > bytesMax && order[i] >>> Integer.SIZE != order[i - 1] >>> Integer.SIZE) {
+                return (int) (order[i] >>> Integer.SIZE);
+            }
+            readWhole(table.words[(int) order[i]]);
+            bytes += found.blockBytes();
+            action.accept(found);
+        }
         return (position | ((1 << (HashBits.DEPTH_MAX - table.depth)) - 1)) + 1;
+    }
+
+    private void readWhole(long entry) {
+        int bytes = SlotWord.units(entry) * Memory.GRANULE;
+        if (SlotWord.units(entry) == SlotWord.LARGE) {
+            found.read(memory, SlotWord.address(entry), KeyValueBlock.HEADER_BYTES);
+            if (!found.hasLengths() || found.blockBytes() > readBytesMax) {
+                throw new Declined("an entry is too long");
+            }
+            bytes = found.blockBytes();
+        }
+        found.read(memory, SlotWord.address(entry), bytes);
+        if (!found.isKeyIntact() || found.firstWord() != firstWord || !found.isValueIntact()) {
+            throw Declined.damaged("a block is not intact");
+        }
     }
 
     /// Removes the entries of one subtable that have expired.

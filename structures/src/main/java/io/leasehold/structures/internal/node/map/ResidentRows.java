@@ -10,7 +10,7 @@ import io.leasehold.lease.internal.resident.ResidentMemory;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
 import io.leasehold.structures.internal.format.map.HashBits;
-import io.leasehold.structures.internal.protocol.call.StructureCalls;
+import io.leasehold.structures.internal.format.map.KeyValueBlock;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class ResidentRows {
     /// After so many attempts, as for a row that needs many splits, the row is left to the one-sided engine.
     private static final int ATTEMPTS_MAX = 48;
-    /// The applier waits while a scan reads one subtable.
+    /// The engine copies a row in one step, which readers wait for. It leaves a longer one to the one-sided engine.
+    private static final int ROW_BYTES_MAX = 256 << 10;
+    /// The applier waits while a scan reads so much.
     private static final int SCANNED_BYTES_MAX = 1 << 20;
 
     private final Supplier<@Nullable ResidentCaller> callers;
@@ -59,6 +61,7 @@ public final class ResidentRows {
     private ResidentMap mapIn(ResidentMemory view) {
         if (map == null || !view.equals(memory)) {
             map = new ResidentMap(view, Codec.BYTES.name(), rowCodec, false);
+            map.readBlocksUpTo(KeyValueBlock.bytes(0, ROW_BYTES_MAX));
             memory = view;
         }
         return map;
@@ -129,7 +132,7 @@ public final class ResidentRows {
         });
     }
 
-    /// Returns the keys and rows of the next subtable, each key followed by its row. It returns `null` at the end, and where it leaves the
+    /// Returns the next keys and rows, each key followed by its row. It returns `null` at the end, and where it leaves the
     /// rest of the scan to the one-sided engine.
     public @Nullable List<byte[]> scanNext() {
         List<byte[]> keysAndRows = new ArrayList<>();
@@ -146,6 +149,14 @@ public final class ResidentRows {
     /// The [position][HashBits#position] up to which [#scanNext] has come.
     public int position() {
         return position;
+    }
+
+    /// Lets go of the last row, and of the room for a long one.
+    public void trim() {
+        found = null;
+        if (map != null) {
+            map.trim();
+        }
     }
 
     /// Whether it has changed a row since the last call.
@@ -166,7 +177,7 @@ public final class ResidentRows {
     /// Stores a row under the key that `table` has just looked up.
     private boolean store(ResidentMap table, byte[] key, byte[] row, int at, int length) {
         hasWritten = true;
-        if (key.length + length > StructureCalls.ENTRY_BYTES_MAX) {
+        if (key.length + length > ROW_BYTES_MAX) {
             return false;
         }
         table.value(row, at, length, 0);
