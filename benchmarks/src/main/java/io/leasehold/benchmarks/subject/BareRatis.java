@@ -30,12 +30,12 @@ import java.util.stream.Stream;
 
 /// Three processes that run one group of Ratis and nothing else, to show which costs of a replicated write are Ratis's.
 ///
-/// They have a node's `RatisSettings`, its repairs of Ratis's signals and pools, and its streams over TCP. Each writer has such a stream
-/// too, and so a thread at the leader, whereas the writers of a node's client share one. That thread submits the write as an entry of its
-/// own, and the applier responds.
+/// They have a node's `RatisSettings`, `Wakeup` and `IdleMetrics`, and its streams over TCP. Each writer has such a stream too, and so a
+/// thread at the leader, whereas the writers of a node's client share one. That thread submits the write as an entry of its own, and the
+/// applier responds.
 ///
 /// They lack the proposer, the watermark and its barrier, sessions, rights, lanes and tables. The state machine is empty and takes no
-/// snapshots, so the log grows until the run ends.
+/// snapshots, so the log grows until the run ends. They also lack the `Acknowledger`, so a follower responds from Ratis's pool.
 public record BareRatis(List<String> members, List<Long> pids) implements Connector {
     public static final String SETTINGS = "3 members of bare Ratis with an empty state machine, and a node's settings and streams";
     static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);

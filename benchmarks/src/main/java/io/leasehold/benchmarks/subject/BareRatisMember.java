@@ -32,6 +32,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
@@ -63,7 +64,6 @@ public final class BareRatisMember implements IncomingStreams.Service {
         server.start();
         division = server.getDivision(GROUP);
         Object _ = inProduct("PauseMonitor", "end", server);
-        Object _ = inProduct("AppendChain", "install", division);
         BareRatisTransport.keepSignals(RaftServer.Division.class, division);
     }
 
@@ -91,12 +91,18 @@ public final class BareRatisMember implements IncomingStreams.Service {
             return switch (request[0]) {
                 case WRITE -> write(body);
                 case VOTE -> CompletableFuture.completedFuture(server.requestVote(RequestVoteRequestProto.parseFrom(body)).toByteArray());
-                case APPEND -> server.appendEntriesAsync(AppendEntriesRequestProto.parseFrom(body)).thenApply(MessageLite::toByteArray);
+                case APPEND -> server.appendEntriesAsync(parseInPlace(body)).thenApply(MessageLite::toByteArray);
                 default -> throw new IOException("no method " + request[0]);
             };
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    private static AppendEntriesRequestProto parseInPlace(ByteBuffer append) throws IOException {
+        CodedInputStream in = UnsafeByteOperations.unsafeWrap(append).newCodedInput();
+        in.enableAliasing(true);
+        return AppendEntriesRequestProto.parseFrom(in);
     }
 
     /// The server's method of this name would hand the request to another thread.
