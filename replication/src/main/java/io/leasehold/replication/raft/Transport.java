@@ -86,6 +86,10 @@ public final class Transport implements RaftServerRpc {
                 @Override
                 public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
                     LogAppender appender = ServerFactory.super.newLogAppender(server, leader, follower);
+                    if (follower.getNextIndex() == server.getRaftLog().getNextIndex()) {
+                        // Ratis would begin a term with an empty append, and send its first entry a round trip later.
+                        follower.updateLastRpcSendTime(true);
+                    }
                     Wakeup.install(appender);
                     transport.heartbeats.add(appender);
                     transport.abdication.add(appender);

@@ -24,8 +24,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,19 +38,19 @@ import org.junit.jupiter.api.io.TempDir;
 final class FastElectionTest {
     private static final int GROUP = 1;
     private static final int ROUNDS = 6;
+    private static final String APPEND = "RaftServerImpl.appendEntries";
 
+    @TempDir
+    Path root;
     private TestCluster cluster;
     private Leasehold client;
     private RemoteAtomicLong counter;
 
-    @BeforeEach
-    void start(@TempDir Path root) throws IOException {
-        // A new group may need its timeout for the first election.
-        cluster = TestCluster.durable(root, 3).timeouts(new Timeouts(Duration.ofSeconds(2))).partitionable().startAll();
+    private void start(TestCluster nodes) {
+        cluster = nodes.startAll();
         client = cluster.connect();
         counter = client.counter("counter").timeout(LONG).replicasOn(0, 1, 2).open();
         counter.set(0);
-        cluster.awaitMembers("node 0 leads", members -> Replicas.leader(members, GROUP) == 0);
     }
 
     /// Gives the followers an election timeout that outlasts the test, so that only a broken connection can make them campaign.
@@ -69,11 +70,15 @@ final class FastElectionTest {
 
     @AfterEach
     void close() {
+        CodeInjectionForTesting.remove(APPEND);
         cluster.close();
     }
 
     @Test
-    void streamsThatEndCauseNoElection_andTheEndOfTheLeaderCausesOne() {
+    void streamsThatEndCauseNoElection_andTheEndOfTheLeaderCausesOne() throws IOException {
+        // A new group may need its timeout for the first election.
+        start(TestCluster.durable(root, 3).timeouts(new Timeouts(Duration.ofSeconds(2))).partitionable());
+        cluster.awaitMembers("node 0 leads", members -> Replicas.leader(members, GROUP) == 0);
         // That leaves one route between two members.
         cluster.network().partition((_, _) -> false, false);
         stopTimers();
@@ -89,6 +94,10 @@ final class FastElectionTest {
         }
         assertThat(terms()).containsExactly(term, term, term);
 
+        List<Integer> entriesOfAppends = new CopyOnWriteArrayList<>();
+        CodeInjectionForTesting.put(APPEND, (_, _, arguments) -> arguments[1] instanceof AppendEntriesRequestProto append
+                && append.getServerRequest().getRaftGroupId().getId().equals(Names.group(GROUP).toByteString())
+                && append.getLeaderTerm() > term && entriesOfAppends.add(append.getEntriesCount()));
         // A process that dies takes no call by the time its streams end.
         cluster.network().partition((_, to) -> to == 0, false);
         cluster.network().isolate(0, false);
@@ -96,17 +105,20 @@ final class FastElectionTest {
 
         assertThat(counter.incrementAndGet()).isEqualTo(ROUNDS + 1);
         assertThat(terms()).containsExactly(term + 1, term + 1);
+        assertThat(entriesOfAppends.getFirst()).as("the first append of the term has its first entry").isOne();
     }
 
     @Test
     void aBusyClientConnectsAgainToAMemberThatIsBack_beforeItNeedsThat() {
+        start(TestCluster.durable(root, 3));
+        int follower = Replicas.leader(client, GROUP) == 1 ? 2 : 1;
         Peers.Seeds usual = Peers.Seeds.of(client.session());
         List<Session> atFollower = new CopyOnWriteArrayList<>();
         Peers peers = new Peers(new Peers.Seeds(_ -> {
             throw NodeUnavailableException.of("only the listed addresses count", null);
         }, usual.nodes(), node -> {
             Session session = usual.connect().apply(node);
-            if (node == 1) {
+            if (node == follower) {
                 atFollower.add(session);
             }
             return session;
@@ -114,11 +126,11 @@ final class FastElectionTest {
         ClusterClient raw = new ClusterClient(peers, TimeLimit.fixed(LONG), SystemSources.PACING, new Random(1));
         Runnable work = () -> raw.ask(GROUP, new Request.Propose(Command.repeatable(0, new Operation.Count())), raw.begin("count"));
         work.run();
-        assertThat(peers.describe(1, LONG)).isPresent();
+        assertThat(peers.describe(follower, LONG)).isPresent();
         int sessions = atFollower.size();
 
-        cluster.stop(1);
-        cluster.start(1);
+        cluster.stop(follower);
+        cluster.start(follower);
 
         Await.until(LONG, "it has a new session there", () -> {
             work.run();
