@@ -29,6 +29,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -151,6 +152,17 @@ final class ReplicatedCostsTest {
             kind.write.accept(handle.get());
         }, () -> kind.destroy.accept(far, name.get()));
         assertThatThrownBy(() -> kind.read.accept(handle.get())).isInstanceOf(NoSuchNameException.class);
+    }
+
+    @Test
+    void thousandsOfKeysReachAllPartitionsInOneRoundTrip() throws Exception {
+        RemoteHashMap<Integer, byte[]> map = map(far, newName(), 3);
+        Map<Integer, byte[]> entries = Maps.toMap(IntStream.range(0, 5000).boxed().toList(), _ -> new byte[1]);
+        LockStep.Step load = () -> map.putAll(entries);
+        assertTakesOne("putAll", load, load);
+        assertThat(map.size()).isEqualTo(entries.size());
+        assertTakesOne("removeAll", load, () -> assertThat(map.removeAll(entries.keySet())).isEqualTo(entries.size()));
+        assertThat(map.size()).isZero();
     }
 
     @Test

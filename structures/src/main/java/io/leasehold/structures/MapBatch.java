@@ -130,18 +130,13 @@ public final class MapBatch<K, V> {
         execute("batch", keys.size() > MapDriver.BATCH_KEYS, Change.anyWrites(changes, 0, keys.size()));
     }
 
-    /// As [#execute()], in any order.
-    ///
-    /// @param name for messages
-    void execute(String name) {
-        execute(name, isWorthALoad(), false);
-    }
-
     private boolean isWorthALoad() {
         return keys.size() > MapDriver.BATCH_KEYS && store.get().loadsAll();
     }
 
     /// As [#load()], in any order.
+    ///
+    /// @param name for messages
     void load(String name) {
         execute(name, keys.size() > MapDriver.BATCH_KEYS, false);
     }
@@ -155,7 +150,7 @@ public final class MapBatch<K, V> {
             group.operation = name;
             group.isLoad = isLoad;
             for (group.from = 0; group.from < keys.size(); group.from = group.to) {
-                group.to = Math.min(keys.size(), group.from + (isLoad ? LOAD_KEYS : MapDriver.BATCH_KEYS));
+                group.to = Math.min(keys.size(), group.from + (isLoad ? store.get().loadKeys(LOAD_KEYS) : MapDriver.BATCH_KEYS));
                 if (isOrdered) {
                     order = order != null ? order : new OrderedChanges<>();
                     order.run(store.get(), group);

@@ -345,7 +345,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     /// keys as for one.
     public Map<K, V> getAll(Collection<? extends K> keys) {
         Map<K, V> found = HashMap.newHashMap(keys.size());
-        inBatches("getAll", keys, MapBatch::get, (batch, position) -> {
+        inBatches("getAll", store.get().loadsAll(), keys, MapBatch::get, (batch, position) -> {
             V value = batch.value(position);
             if (value != null) {
                 found.put(batch.key(position), value);
@@ -380,18 +380,19 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     ///
     /// @return how many there were
     public long removeAll(Collection<? extends K> keys) {
-        return BulkChange.run(bulk -> inBatches("removeAll", keys, MapBatch::delete, (batch, at) -> bulk.note(batch.hasChanged(at))));
+        return BulkChange.run(bulk -> inBatches("removeAll", store.get().loadsRemovals(), keys, MapBatch::delete,
+                (batch, at) -> bulk.note(batch.hasChanged(at))));
     }
 
-    private void inBatches(String name, Collection<? extends K> keys, BiConsumer<MapBatch<K, V>, K> operation,
+    private void inBatches(String name, boolean loads, Collection<? extends K> keys, BiConsumer<MapBatch<K, V>, K> operation,
             ObjIntConsumer<MapBatch<K, V>> result) {
         MapBatch<K, V> batch = batch();
-        int keysMax = store.get().loadsAll() ? MapBatch.LOAD_KEYS : MapDriver.BATCH_KEYS;
+        int keysMax = loads ? store.get().loadKeys(MapBatch.LOAD_KEYS) : MapDriver.BATCH_KEYS;
         Iterator<? extends K> iterator = keys.iterator();
         while (iterator.hasNext()) {
             operation.accept(batch, iterator.next());
             if (batch.size() == keysMax || !iterator.hasNext()) {
-                batch.execute(name);
+                batch.load(name);
                 for (int i = 0; i < batch.size(); i++) {
                     result.accept(batch, i);
                 }

@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.client.map.replicated;
 
+import com.google.common.collect.Lists;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.leasehold.rdma.internal.shared.Threads;
@@ -7,6 +8,7 @@ import io.leasehold.structures.AccessPath;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.MapOptions;
 import io.leasehold.structures.NearCache;
+import io.leasehold.structures.internal.client.async.Overlap;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.client.map.change.Intent;
@@ -56,6 +58,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     private static final long BACKOFF_MIN_NANOS = 200_000;
     private static final long BACKOFF_MAX_NANOS = 20_000_000;
+    /// The short changes of a load travel together up to about the length of a log's entry, in so many commands at most.
+    private static final int LOAD_BYTES = 1 << 20;
+    private static final int LOAD_COMMANDS = 8;
 
     private final ClusterClient client;
     private final String what;
@@ -65,6 +70,26 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     private final List<Partition> partitions;
 
     private record Partition(Place place, ReplicaReader reader, ReplicaEvents events) {
+    }
+
+    /// Steps of one partition, whose commands follow each other.
+    private final class Strand {
+        final Partition partition;
+        final List<Step> steps;
+
+        Strand(Partition partition, List<Step> steps) {
+            this.partition = partition;
+            this.steps = steps;
+        }
+
+        Optional<RuntimeException> run(RetryDeadline deadline) {
+            try {
+                runAll(partition, steps, deadline);
+                return Optional.empty();
+            } catch (RuntimeException e) {
+                return Optional.of(e);
+            }
+        }
     }
 
     /// An operation on one key, and the edit that it has come to.
@@ -87,6 +112,11 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
 
         boolean isBlind() {
             return intent instanceof Change<V> change && change.writes() && !change.isConditional();
+        }
+
+        /// Whether any thread may finish it, beside others: it runs none of the program's code, and takes little of the node's heap.
+        boolean isPlain() {
+            return edit != null && isBlind() && !edit.wantsValue() && edit.value().length <= Operation.BATCH_BYTES;
         }
 
         private Edit edit(Edit.Condition condition, byte[] digest, boolean writes, boolean wantsValue) {
@@ -227,6 +257,16 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
     }
 
     @Override
+    public boolean loadsRemovals() {
+        return true;
+    }
+
+    @Override
+    public int loadKeys(int usual) {
+        return LOAD_COMMANDS * Operation.BATCH_MAX;
+    }
+
+    @Override
     public void run(Changes<K, V> some) {
         runAll(some.operation, some.keys.subList(some.from, some.to), i -> some.changes.get(some.from + i));
     }
@@ -243,14 +283,41 @@ public final class ReplicatedMap<K, V> implements MapStore<K, V> {
             runAll(holderOf(only.key), List.of(only), deadline);
             return;
         }
-        List<List<Step>> shares = partitions.stream().<List<Step>>map(_ -> new ArrayList<>()).toList();
+        List<Step> steps = new ArrayList<>();
+        long bytes = 0;
         for (int i = 0; i < keys.size(); i++) {
             Step step = new Step(keys.get(i), intents.apply(i));
-            shares.get(partitionOf(step.key)).add(step);
+            steps.add(step);
+            bytes += step.key.length + (step.edit == null ? 0 : step.edit.value().length);
+            if (i + 1 == keys.size() || (steps.size() % Operation.BATCH_MAX == 0 && bytes >= LOAD_BYTES)) {
+                runAll(steps, i + 1 == steps.size() ? deadline : client.begin(deadline.what()));
+                steps.clear();
+                bytes = 0;
+            }
         }
+    }
+
+    /// Plain steps leave at once for all partitions, and in several commands for each, which then share an entry.
+    private void runAll(List<Step> steps, RetryDeadline deadline) {
+        List<List<Step>> shares = partitions.stream().<List<Step>>map(_ -> new ArrayList<>()).toList();
+        boolean arePlain = true;
+        for (Step step : steps) {
+            shares.get(partitionOf(step.key)).add(step);
+            arePlain &= step.isPlain();
+        }
+        List<Strand> strands = new ArrayList<>();
         for (int i = 0; i < shares.size(); i++) {
-            if (!shares.get(i).isEmpty()) {
-                runAll(partitions.get(i), shares.get(i), deadline);
+            for (List<Step> some : Lists.partition(shares.get(i), Operation.BATCH_MAX)) {
+                strands.add(new Strand(partitions.get(i), some));
+            }
+        }
+        for (List<Strand> together : Lists.partition(strands, arePlain ? Overlap.STEPS_MAX : 1)) {
+            RuntimeException failure = null;
+            for (Optional<RuntimeException> one : Overlap.map(together, strand -> strand.run(deadline))) {
+                failure = one.isEmpty() ? failure : BulkChange.joined(failure, one.get());
+            }
+            if (failure != null) {
+                throw failure;
             }
         }
     }

@@ -42,6 +42,16 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
         return false;
     }
 
+    /// Whether it takes removals as a load.
+    default boolean loadsRemovals() {
+        return loadsAll();
+    }
+
+    /// The most changes of one load, if that is more than the usual number.
+    default int loadKeys(int usual) {
+        return usual;
+    }
+
     /// Carries out changes together, in any order.
     void run(Changes<K, V> changes);
 
