@@ -281,7 +281,8 @@ public final class ReplicationNode implements DurableNode.Embedded {
         limits = new PeerLimits(data.root(), rooms, () -> new LimitsFile.Sizes(footprint.limitBytes(),
                 Budget.OF_PROCESS.storedRoom() + replicaHeapBytes()));
         provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());
-        node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
+        node = data.identity().hasJoined() ? MemoryNode.restartDurable(options.withPolicy(guard), settings, provider)
+                : MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(provenance::close);
         closers.push(node::close);
@@ -324,6 +325,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
             started.run(members, own);
             return started;
         } catch (RuntimeException | Error e) {
+            started.stopping.countDown();
             started.close();
             throw e;
         }
@@ -525,6 +527,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
 
     /// The caller is a thread that closing waits for.
     private void closeInBackground() {
+        stopping.countDown();
         Threads.daemon("leasehold-node-stop").start(this::close);
     }
 
@@ -570,8 +573,6 @@ public final class ReplicationNode implements DurableNode.Embedded {
     /// What a hung disk holds up goes on in the background, and the directory stays locked until then.
     @Override
     public void close() {
-        stopping.countDown();
-        activity.note();
         Thread closer = Threads.daemon("leasehold-node-close").start(this::closeAll);
         for (int second = 0; closer.isAlive() && second < CLOSE_SECONDS_MAX; second++) {
             Uninterruptibles.joinUninterruptibly(closer, Duration.ofSeconds(1));
@@ -580,6 +581,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
             }
         }
         if (closer.isAlive()) {
+            stopping.countDown();
             LOG.log(Level.WARNING, "node " + options.node() + " ends without waiting for its replicas, which hang");
             Threads.daemon("leasehold-node-close").start(node::close);
         }
@@ -591,7 +593,22 @@ public final class ReplicationNode implements DurableNode.Embedded {
         }
     }
 
+    /// The member still does all its work meanwhile. After its hand-over, the new leaders would soon hand its groups back to it.
+    private void snapshotBeforeStop() {
+        Groups all = groups;
+        try {
+            if (all != null) {
+                all.snapshotBeforeStop(() -> stopping.getCount() == 0 || !health.report().troubles().isEmpty());
+            }
+        } catch (RuntimeException e) {
+            LOG.log(Level.WARNING, "node " + options.node() + " stops without a new snapshot", e);
+        }
+    }
+
     private synchronized void closeAll() {
+        snapshotBeforeStop();
+        stopping.countDown();
+        activity.note();
         for (Runnable closer = closers.poll(); closer != null; closer = closers.poll()) {
             try {
                 closer.run();

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,9 +48,12 @@ public final class DataDirectory implements AutoCloseable {
     private final Path root;
     private final FileChannel lock;
     private final ProvenanceFile provenance;
+    private final Map<Integer, SnapshotOutline> outlines;
     private volatile DirectoryIdentity identity;
 
-    private DataDirectory(Path root, FileChannel lock, DirectoryIdentity identity) throws IOException {
+    private DataDirectory(Path root, FileChannel lock, DirectoryIdentity identity, Map<Integer, SnapshotOutline> outlines)
+            throws IOException {
+        this.outlines = outlines;
         provenance = ProvenanceFile.read(root);
         this.root = root;
         this.lock = lock;
@@ -78,7 +82,8 @@ public final class DataDirectory implements AutoCloseable {
                 if (lock.tryLock() == null) {
                     throw new IOException("another process is using it");
                 }
-                return new DataDirectory(root, lock, check(root, node, random));
+                DirectoryIdentity identity = identify(root, node, random);
+                return new DataDirectory(root, lock, identity, GroupFiles.recover(root, identity));
             } catch (IOException | RuntimeException e) {
                 if (lock != null) {
                     lock.close();
@@ -108,7 +113,7 @@ public final class DataDirectory implements AutoCloseable {
             if (lock.tryLock(0, Long.MAX_VALUE, true) == null) {
                 throw new IOException(inUse);
             }
-            return new DataDirectory(root, lock, read(root));
+            return new DataDirectory(root, lock, read(root), Map.of());
         } catch (IOException | RuntimeException e) {
             if (lock != null) {
                 lock.close();
@@ -142,7 +147,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static DirectoryIdentity check(Path root, int node, RandomGenerator random) throws IOException {
+    private static DirectoryIdentity identify(Path root, int node, RandomGenerator random) throws IOException {
         if (!Files.exists(root.resolve(IDENTITY))) {
             write(root, new DirectoryIdentity(DirectoryIdentity.FORMAT, node, random.nextLong(1, Long.MAX_VALUE), 0, -1, List.of(),
                     List.of(), List.of(), "", 0));
@@ -152,7 +157,6 @@ public final class DataDirectory implements AutoCloseable {
         if (identity.node() != node) {
             throw new IOException("it belongs to node " + identity.node() + ", not to node " + node);
         }
-        GroupFiles.recover(root, identity);
         return identity;
     }
 
@@ -222,6 +226,11 @@ public final class DataDirectory implements AutoCloseable {
 
     public DirectoryIdentity identity() {
         return identity;
+    }
+
+    /// Of the snapshot that a group had when the directory was opened.
+    public SnapshotOutline outlineOf(int group) {
+        return outlines.getOrDefault(group, SnapshotOutline.NONE);
     }
 
     /// As it was when the directory was opened.

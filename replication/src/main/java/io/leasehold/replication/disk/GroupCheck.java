@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
-import org.apache.ratis.io.MD5Hash;
 import org.jspecify.annotations.Nullable;
 
 /// Compares the files of one group with its watermark, and plans the repairs that a crash has made necessary. It changes nothing itself.
@@ -23,6 +22,7 @@ final class GroupCheck {
     private final List<Repair> repairs = new ArrayList<>();
     /// What is wrong with a snapshot that is newer than the one in use.
     private @Nullable Damage badSnapshot;
+    private SnapshotOutline outline = SnapshotOutline.NONE;
 
     interface Repair {
         void carryOut() throws IOException;
@@ -93,6 +93,11 @@ final class GroupCheck {
         return repairs;
     }
 
+    /// Of the snapshot that [#atRest] has chosen.
+    SnapshotOutline outline() {
+        return outline;
+    }
+
     /// Checks the vote, the members and the log of a group that runs. Ratis may change them meanwhile, which can look like damage once.
     void whileRunning(long snapshotIndex) throws IOException {
         if (HostSystem.isWindows()) {
@@ -149,12 +154,12 @@ final class GroupCheck {
         for (StoredSnapshot snapshot : snapshots(group)) {
             StoredSnapshot inPlace = StoredSnapshot.of(group, snapshot.position());
             try {
-                MD5Hash digest = snapshot.verify();
+                outline = snapshot.verify();
                 repairs.add(() -> {
                     if (!snapshot.equals(inPlace)) {
                         Files.createDirectories(GroupFiles.snapshots(group));
                         DataDirectory.sync(snapshot.file());
-                        inPlace.take(snapshot.file(), digest);
+                        inPlace.take(snapshot.file(), outline.digest());
                     }
                     // The process may have been killed before it synced these names.
                     DataDirectory.sync(GroupFiles.snapshots(group));

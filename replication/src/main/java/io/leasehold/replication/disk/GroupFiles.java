@@ -1,5 +1,10 @@
 package io.leasehold.replication.disk;
 
+import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.internal.shared.Threads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,14 +12,26 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
 /// Where the files of the groups lie, and what is done to them while Ratis does not have them open.
 public final class GroupFiles {
     private static final String TRASH = "trash";
+    /// Each check holds a segment of a log on the Java heap.
+    private static final int CHECKS_MAX = 8;
+
+    private record Checked(List<GroupCheck.Repair> repairs, SnapshotOutline outline) {
+    }
 
     private GroupFiles() {
     }
@@ -82,16 +99,15 @@ public final class GroupFiles {
 
     /// Checks all groups, finishes what a crash has interrupted, and gives those of format 1 their watermarks. It changes nothing unless
     /// all pass.
-    static void recover(Path root, DirectoryIdentity identity) throws IOException {
+    ///
+    /// @return the outline of each group's snapshot
+    static Map<Integer, SnapshotOutline> recover(Path root, DirectoryIdentity identity) throws IOException {
         Set<Integer> groups = groups(root, identity);
-        List<GroupCheck.Repair> repairs = new ArrayList<>();
-        for (int group : groups) {
-            repairs.addAll(check(root, group, identity));
-        }
+        Map<Integer, Checked> checked = checkAll(root, groups, identity);
         Files.createDirectories(all(root));
         Files.createDirectories(watermarks(root));
         DataDirectory.sync(root);
-        carryOut(repairs);
+        carryOut(checked.values().stream().flatMap(group -> group.repairs.stream()).toList());
         for (Path watermark : DataDirectory.list(watermarks(root))) {
             if (groups.stream().noneMatch(group -> watermark.equals(watermark(root, group)))) {
                 Files.delete(watermark);
@@ -100,6 +116,27 @@ public final class GroupFiles {
         DataDirectory.sync(all(root));
         DataDirectory.sync(watermarks(root));
         DataDirectory.delete(root.resolve(TRASH));
+        return Map.copyOf(Maps.transformValues(checked, Checked::outline));
+    }
+
+    /// Checks the groups in parallel, and throws the failure of the first that has one.
+    private static Map<Integer, Checked> checkAll(Path root, Set<Integer> groups, DirectoryIdentity identity) throws IOException {
+        Map<Integer, Future<Checked>> checks = new TreeMap<>();
+        ExecutorService checkers = Executors.newFixedThreadPool(CHECKS_MAX, Threads.daemon("leasehold-check").factory());
+        groups.forEach(group -> checks.put(group, checkers.submit(() -> check(root, group, identity))));
+        checkers.shutdown();
+        Uninterruptibles.awaitTerminationUninterruptibly(checkers);
+        Map<Integer, Checked> checked = new TreeMap<>();
+        for (int group : groups) {
+            try {
+                checked.put(group, Futures.getDone(Objects.requireNonNull(checks.get(group))));
+            } catch (ExecutionException e) {
+                Throwable cause = Objects.requireNonNull(e.getCause());
+                Throwables.throwIfUnchecked(cause);
+                throw (IOException) cause;
+            }
+        }
+        return checked;
     }
 
     /// The groups that a directory has, or should have.
@@ -113,10 +150,10 @@ public final class GroupFiles {
 
     /// As [#recover(Path, DirectoryIdentity)] for one group, which Ratis has closed while the node runs.
     public static void recover(Path root, int group, DirectoryIdentity identity) throws IOException {
-        carryOut(check(root, group, identity));
+        carryOut(check(root, group, identity).repairs);
     }
 
-    private static List<GroupCheck.Repair> check(Path root, int group, DirectoryIdentity identity) throws IOException {
+    private static Checked check(Path root, int group, DirectoryIdentity identity) throws IOException {
         Path directory = of(root, group);
         Path watermark = watermark(root, group);
         boolean isListed = identity.groups().contains(group);
@@ -126,16 +163,15 @@ public final class GroupFiles {
         if (!isListed && !Files.exists(watermark) && LogFiles.list(directory).isEmpty()
                 && StoredSnapshot.list(snapshots(directory)).isEmpty()) {
             // A crash has interrupted its creation.
-            return List.of(() -> DataDirectory.delete(directory));
+            return new Checked(List.of(() -> DataDirectory.delete(directory)), SnapshotOutline.NONE);
         }
-        if (identity.format() == DirectoryIdentity.FORMAT_WITHOUT_WATERMARKS) {
-            Mark inferred = GroupCheck.inferMark(directory);
-            return Stream.concat(new GroupCheck(directory, inferred).atRest(false).stream(),
-                    Stream.<GroupCheck.Repair>of(() -> DataDirectory.replace(watermark, inferred.encode()))).toList();
-        }
+        boolean hasWatermark = identity.format() != DirectoryIdentity.FORMAT_WITHOUT_WATERMARKS;
+        Mark mark = hasWatermark ? Mark.read(watermark) : GroupCheck.inferMark(directory);
+        GroupCheck check = new GroupCheck(directory, mark);
+        List<GroupCheck.Repair> repairs = new ArrayList<>(check.atRest(hasWatermark));
         // The process may have been killed before it synced the watermark.
-        return Stream.concat(new GroupCheck(directory, Mark.read(watermark)).atRest(true).stream(),
-                Stream.<GroupCheck.Repair>of(() -> DataDirectory.sync(watermark))).toList();
+        repairs.add(hasWatermark ? () -> DataDirectory.sync(watermark) : () -> DataDirectory.replace(watermark, mark.encode()));
+        return new Checked(repairs, check.outline());
     }
 
     private static void carryOut(Collection<GroupCheck.Repair> repairs) throws IOException {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +67,7 @@ public final class StoredGroup {
     /// Only the digest tells an older snapshot under this name.
     private static void checkDigest(StoredSnapshot snapshot) throws IOException {
         if (Files.exists(snapshot.digestFile())) {
-            MD5Hash _ = snapshot.verify();
+            SnapshotOutline _ = snapshot.verify();
         }
     }
 

@@ -1,7 +1,5 @@
 package io.leasehold.replication.disk;
 
-import com.google.common.hash.Hashing;
-import com.google.common.io.Files;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,12 +32,6 @@ public record StoredSnapshot(Path file, TermIndex position) {
         }).sorted(NEWEST_FIRST).toList();
     }
 
-    /// Ratis's own method fails beyond 2 GiB.
-    @SuppressWarnings("deprecation") // Ratis has chosen MD5, which only has to notice accidents.
-    public static MD5Hash digestOf(Path file) throws IOException {
-        return MD5Hash.newInstance(Files.asByteSource(file.toFile()).hash(Hashing.md5()).asBytes());
-    }
-
     Path digestFile() {
         return MD5FileUtil.getDigestFileForFile(file.toFile()).toPath();
     }
@@ -58,18 +50,18 @@ public record StoredSnapshot(Path file, TermIndex position) {
         return stored;
     }
 
-    /// Reads the whole file, and returns its digest.
+    /// Reads the whole file, and returns its outline.
     ///
-    /// @throws Damage if that is not the stored one
-    public MD5Hash verify() throws IOException {
+    /// @throws Damage if its digest is not the stored one
+    public SnapshotOutline verify() throws IOException {
         if (!file.toFile().exists()) {
             throw new Damage("the snapshot " + file + " is missing");
         }
-        MD5Hash digest = digestOf(file);
+        SnapshotOutline outline = SnapshotOutline.of(file);
         Damage damage;
         try {
-            if (digest.equals(storedDigest())) {
-                return digest;
+            if (outline.digest().equals(storedDigest())) {
+                return outline;
             }
             damage = new Damage("the snapshot " + file + " is stale, or its digest " + digestFile() + " is damaged");
         } catch (Damage e) {

@@ -180,6 +180,11 @@ public final class Watermark implements AutoCloseable {
         return isDirty;
     }
 
+    /// The last entry that the log is known to have synced.
+    public synchronized long index() {
+        return mark.index;
+    }
+
     synchronized Mark mark() {
         return mark.copy();
     }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -22,12 +23,14 @@ final class DurabilityBarrier implements StateMachine.DataApi {
     private final Consumer<Throwable> onFailure;
     private volatile long flushingIndex = -1;
     private volatile @Nullable Thread logThread;
+    private final AtomicLong inheritedIndex;
 
     DurabilityBarrier(Watermark watermark, RaftStorageMetadataFile votes, Activity activity, Consumer<Throwable> onFailure) {
         this.watermark = watermark;
         this.votes = votes;
         this.activity = activity;
         this.onFailure = onFailure;
+        inheritedIndex = new AtomicLong(watermark.index());
     }
 
     Watermark watermark() {
@@ -66,6 +69,7 @@ final class DurabilityBarrier implements StateMachine.DataApi {
     @Override
     public CompletableFuture<Void> truncate(long index) {
         flushingIndex = -1;
+        inheritedIndex.accumulateAndGet(index - 1, Math::min);
         orStop(() -> watermark.beforeTruncation(index));
         return CompletableFuture.completedFuture(null);
     }
@@ -73,6 +77,17 @@ final class DurabilityBarrier implements StateMachine.DataApi {
     /// Whether the caller is the thread that syncs the log.
     boolean isLogThread() {
         return Thread.currentThread().equals(logThread);
+    }
+
+    /// Whether the log has had the entry that is now at `index` since before the replica started.
+    boolean isInherited(long index) {
+        return index <= inheritedIndex.get();
+    }
+
+    /// Precedes the removal of the whole log.
+    void beforeInstall() throws IOException {
+        inheritedIndex.set(-1);
+        watermark.sync();
     }
 
     /// The last entry that the log has begun to sync.

@@ -33,6 +33,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -97,7 +98,7 @@ public final class Groups implements AutoCloseable {
             server = RaftServer.newBuilder().setServerId(Names.peer(data.identity().node(), data.identity().generation()))
                     .setProperties(RatisSettings.of(GroupFiles.all(data.root()), node.timeouts()))
                     .setParameters(new Transport(peers, running::get, node).asParameters()).setOption(RaftStorage.StartupOption.RECOVER)
-                    .setStateMachineRegistry(id -> new Replica(Names.group(id), data.root(), node)).build();
+                    .setStateMachineRegistry(id -> new Replica(Names.group(id), data, node)).build();
         } catch (IOException e) {
             throw failure(e);
         }
@@ -474,6 +475,12 @@ public final class Groups implements AutoCloseable {
             node.activity().note();
         }
         RatisSettings.hurry(server.getProperties(), node.timeouts(), node.clock().getAsLong() - startedNanos < HURRY.toNanos());
+    }
+
+    /// See [LastSnapshots]. Any thread may call it, but must have returned before [#close].
+    public void snapshotBeforeStop(BooleanSupplier isCancelled) {
+        new LastSnapshots(data.root().toFile()::getUsableSpace, node.clock(), isCancelled)
+                .write(running.values().stream().map(LastSnapshots::of).toList());
     }
 
     /// Hands all groups over that this node leads, and waits a moment for that.

@@ -2,6 +2,7 @@ package io.leasehold.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.lease.internal.parking.ParkedRequests;
+import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.Watermark;
 import io.leasehold.replication.state.CatalogueState;
@@ -15,7 +16,6 @@ import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -50,7 +50,7 @@ public final class Replica extends BaseStateMachine {
 
     private final int group;
     private final GroupContext node;
-    private final Path root;
+    private final DataDirectory data;
     private final LogCache cache;
     /// Held while the machine changes.
     private final ReentrantLock lock = new ReentrantLock();
@@ -59,7 +59,7 @@ public final class Replica extends BaseStateMachine {
     private final LeaderWatch leaders = new LeaderWatch();
     /// `null` while a snapshot loads, and after the end.
     private volatile @Nullable GroupStateMachine machine;
-    /// When this replica last applied an authority, or something that may hide one.
+    /// A time after the last authority was proposed that this replica has applied, or that its snapshot may hide.
     private volatile OptionalLong authorisedNanos = OptionalLong.empty();
     /// `null` until Ratis has opened the directory.
     private volatile @Nullable Storage storage;
@@ -67,6 +67,7 @@ public final class Replica extends BaseStateMachine {
     private volatile long settledTerm = -1;
     private volatile boolean isDismissed;
     private volatile @Nullable Export lastExport;
+    private volatile long loadNanos;
 
     private record Storage(DurabilityBarrier promises, Snapshots snapshots) {
     }
@@ -93,11 +94,10 @@ public final class Replica extends BaseStateMachine {
         }
     }
 
-    /// @param root of the data directory
-    Replica(int group, Path root, GroupContext node) {
+    Replica(int group, DataDirectory data, GroupContext node) {
         this.group = group;
         this.node = node;
-        this.root = root;
+        this.data = data;
         cache = new LogCache(node.tables().payer());
     }
 
@@ -142,6 +142,12 @@ public final class Replica extends BaseStateMachine {
         return settledTerm;
     }
 
+    /// See [GroupStateMachine#sizeBytes].
+    long sizeBytes() {
+        GroupStateMachine now = machine;
+        return now == null ? 0 : now.sizeBytes();
+    }
+
     boolean hasSpareLanes() {
         GroupStateMachine now = machine;
         return now != null && now.hasSpareLanes();
@@ -168,9 +174,9 @@ public final class Replica extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId id, RaftStorage files) throws IOException {
         super.initialize(server, id, files);
-        DurabilityBarrier promises = new DurabilityBarrier(Watermark.open(root, group), files.getMetadataFile(), node.activity(),
+        DurabilityBarrier promises = new DurabilityBarrier(Watermark.open(data.root(), group), files.getMetadataFile(), node.activity(),
                 this::fail);
-        storage = new Storage(promises, new Snapshots(GroupFiles.of(root, group), promises));
+        storage = new Storage(promises, new Snapshots(GroupFiles.of(data.root(), group), promises));
         try {
             load();
         } catch (IOException | RuntimeException | Error e) {
@@ -220,11 +226,11 @@ public final class Replica extends BaseStateMachine {
             GroupStateMachine fresh = new GroupStateMachine(group == Place.CATALOGUE.group() ? new CatalogueState(node.publish())
                     : new Structures(node.tables(), node.objects()), node.tables().payer());
             // An authority in the snapshot was proposed before that existed, so the time of loading counts towards the wait for it.
-            long startNanos = node.clock().getAsLong();
-            TermIndex position = snapshots().load(fresh);
+            loadNanos = node.clock().getAsLong();
+            TermIndex position = snapshots().load(fresh, data.outlineOf(group));
             if (position != null) {
                 setLastAppliedTermIndex(position);
-                authorisedNanos = OptionalLong.of(startNanos);
+                authorisedNanos = OptionalLong.of(loadNanos);
             }
             machine = fresh;
         } finally {
@@ -278,7 +284,8 @@ public final class Replica extends BaseStateMachine {
                 settledTerm = entry.term();
             }
             if (entry.authorityMillis() > 0) {
-                authorisedNanos = OptionalLong.of(node.clock().getAsLong());
+                // An entry of the last run was proposed before this run began, however late it is replayed.
+                authorisedNanos = OptionalLong.of(promises().isInherited(logged.getIndex()) ? loadNanos : node.clock().getAsLong());
             }
         }
         snapshots().noteEntry(logged.getIndex(), bytes.size());
@@ -324,13 +331,31 @@ public final class Replica extends BaseStateMachine {
         if (seen != null && snapshots().isDue(seen) && lock.tryLock()) {
             try {
                 GroupStateMachine now = machine;
-                if (now != null && !isStopped && !isExporting() && (!now.isAmidCommand() || snapshots().isOverdue(now))) {
+                if (now != null && maySnapshot() && (!now.isAmidCommand() || snapshots().isOverdue(now))) {
                     snapshots().start(now, getLastAppliedTermIndex(), log, loan);
                 }
             } finally {
                 lock.unlock();
             }
         }
+    }
+
+    /// Starts to write a snapshot in the background, unless the replica is busy.
+    void snapshotNow(RaftLog log, SnapshotLoan loan) {
+        if (Uninterruptibles.tryLockUninterruptibly(lock, APPLIER_WAIT)) {
+            try {
+                GroupStateMachine now = machine;
+                if (now != null && maySnapshot()) {
+                    snapshots().start(now, getLastAppliedTermIndex(), log, loan);
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    private boolean maySnapshot() {
+        return !isStopped && !isExporting() && !snapshots().isWriting();
     }
 
     /// Starts an export unless the replica is busy. Structures have one image at a time, and a snapshot that is due goes first.

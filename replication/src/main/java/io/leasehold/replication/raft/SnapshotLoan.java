@@ -1,7 +1,7 @@
 package io.leasehold.replication.raft;
 
 import io.leasehold.replication.disk.DataDirectory;
-import io.leasehold.replication.disk.StoredSnapshot;
+import io.leasehold.replication.disk.SnapshotOutline;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
@@ -76,7 +76,7 @@ record SnapshotLoan(int group, RaftServer.Division division, Peers peers, Durati
                 }
             }
             DataDirectory.sync(draft);
-            return StoredSnapshot.digestOf(draft).equals(label.digest) ? Optional.of(label) : Optional.empty();
+            return SnapshotOutline.of(draft).digest().equals(label.digest) ? Optional.of(label) : Optional.empty();
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.DEBUG, () -> "group " + group + " gets no snapshot from its leader", e);
             return Optional.empty();

@@ -51,6 +51,11 @@ final class SnapshotSchedule {
         return logBytes + (fileBytes - liveBytes) - Math.max(GARBAGE_BYTES_MIN, liveBytes / 2);
     }
 
+    /// Whether so much has been logged that a snapshot before a stop would shorten the next start noticeably.
+    synchronized boolean paysAtStop() {
+        return logBytes >= Math.max(RatisSettings.SEGMENT_BYTES, fileBytes / 16);
+    }
+
     /// Whether the log has used up its share of the disk before the snapshot that replaces it is written.
     synchronized boolean isOutrun() {
         return logBytes > RatisSettings.SEGMENT_BYTES && coveredBytes + logBytes > Math.max(fileBytes, capturedBytes);

@@ -6,6 +6,7 @@ import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
 import io.leasehold.replication.disk.SnapshotFile;
+import io.leasehold.replication.disk.SnapshotOutline;
 import io.leasehold.replication.disk.StoredSnapshot;
 import io.leasehold.replication.state.GroupStateMachine;
 import io.leasehold.replication.state.Image;
@@ -83,13 +84,16 @@ final class Snapshots implements StateMachineStorage {
     }
 
     /// Loads the latest snapshot, and returns its position; `null` if there is none.
-    @Nullable TermIndex load(GroupStateMachine machine) throws IOException {
+    ///
+    /// @param checked the outline of this snapshot, or of an earlier one
+    @Nullable TermIndex load(GroupStateMachine machine, SnapshotOutline checked) throws IOException {
         List<StoredSnapshot> stored = StoredSnapshot.list(GroupFiles.snapshots(directory));
         if (stored.isEmpty()) {
             return null;
         }
-        latest = describe(stored.getFirst(), stored.getFirst().storedDigest());
-        SnapshotFile.read(stored.getFirst().file(), machine::load);
+        MD5Hash digest = stored.getFirst().storedDigest();
+        latest = describe(stored.getFirst(), digest);
+        SnapshotFile.read(stored.getFirst().file(), digest.equals(checked.digest()) ? checked : SnapshotOutline.NONE, machine::load);
         schedule.noteCapture(machine.sizeBytes());
         schedule.noteFile(Files.size(stored.getFirst().file()));
         return stored.getFirst().position();
@@ -148,7 +152,7 @@ final class Snapshots implements StateMachineStorage {
         loaded = new CompletableFuture<>();
         promises.orStop(() -> {
             GroupFiles.syncReceived(directory);
-            promises.watermark().sync();
+            promises.beforeInstall();
         });
     }
 
@@ -178,7 +182,7 @@ final class Snapshots implements StateMachineStorage {
         SingleFileSnapshotInfo checked = latest;
         try {
             if (checked != null) {
-                MD5Hash _ = new StoredSnapshot(checked.getFile().getPath(), checked.getTermIndex()).verify();
+                SnapshotOutline _ = new StoredSnapshot(checked.getFile().getPath(), checked.getTermIndex()).verify();
             }
         } catch (IOException e) {
             // Its replacement holds this monitor.
@@ -240,6 +244,20 @@ final class Snapshots implements StateMachineStorage {
         return last != null && last.isAlive();
     }
 
+    /// Waits so long for the snapshot that is being written, and returns whether none is any more.
+    boolean awaitWriter(Duration timeout) {
+        Thread last = writer;
+        if (last != null) {
+            Uninterruptibles.joinUninterruptibly(last, timeout);
+        }
+        return !isWriting();
+    }
+
+    /// See [SnapshotSchedule#paysAtStop].
+    boolean paysAtStop() {
+        return schedule.paysAtStop();
+    }
+
     boolean isDue(GroupStateMachine machine) {
         return !isWriting() && (isWanted || schedule.excessBytes(machine.sizeBytes()) >= 0
                 || (machine.contents() instanceof Structures structures && structures.wantsSnapshot()));
@@ -260,16 +278,14 @@ final class Snapshots implements StateMachineStorage {
         isWanted = false;
         writer = Threads.daemon("leasehold-snapshot").start(() -> {
             try {
-                Optional<SnapshotLoan.Label> copy;
+                SnapshotLoan.Label made;
                 try {
-                    copy = borrows ? loan.borrow(past.snapshotIndex(), draft, () -> isClosed) : Optional.empty();
-                    if (copy.isEmpty()) {
-                        write(image);
-                    }
+                    Optional<SnapshotLoan.Label> copy = borrows ? loan.borrow(past.snapshotIndex(), draft, () -> isClosed)
+                            : Optional.empty();
+                    made = copy.isPresent() ? copy.get() : new SnapshotLoan.Label(position, write(image));
                 } finally {
                     image.release();
                 }
-                SnapshotLoan.Label made = copy.isPresent() ? copy.get() : new SnapshotLoan.Label(position, StoredSnapshot.digestOf(draft));
                 if (publish(made.position(), made.digest())) {
                     CompletableFuture<Long> _ = log.purge(schedule.purgeIndex(made.position().getIndex()));
                 }
@@ -286,8 +302,8 @@ final class Snapshots implements StateMachineStorage {
         });
     }
 
-    private void write(Image image) throws IOException {
-        SnapshotFile.write(draft, records -> image.writeTo(record -> {
+    private MD5Hash write(Image image) throws IOException {
+        return SnapshotFile.write(draft, records -> image.writeTo(record -> {
             if (isClosed) {
                 throw new CancellationException("the replica is closing");
             }

@@ -47,8 +47,8 @@ public final class MapReplicaState extends TableReplicaState {
     private record Expiry(long micros, Rows.Key key) {
     }
 
-    MapReplicaState(Entry.Attach origin, Tables tables) {
-        super(origin, tables);
+    MapReplicaState(Entry.Attach origin, Tables tables, long expectedRows) {
+        super(origin, tables, expectedRows);
         log = new EventLog(LOG_ID, tables.payer(), spec().name());
         this.tables = tables;
         expiryCharge = tables.payer().charge(Purpose.EXPIRY, spec().name());
@@ -242,7 +242,11 @@ public final class MapReplicaState extends TableReplicaState {
             log.skip(Longs.fromByteArray(records.get()));
         }
         rows.load(records, (key, row) -> {
-            index(key, Row.expiryMicros(row));
+            if (expires(row)) {
+                index(Rows.copyOf(key), Row.expiryMicros(row));
+            } else {
+                count++;
+            }
             tables.requireHeap(expiryBytes);
         });
         expiryCharge.set(expiryBytes);

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class MemoryReplicaState extends TableReplicaState {
     private static final int PIECE_BYTES = 1 << 20;
 
-    MemoryReplicaState(Entry.Attach origin, Tables tables) {
-        super(origin, tables);
+    MemoryReplicaState(Entry.Attach origin, Tables tables, long expectedRows) {
+        super(origin, tables, expectedRows);
     }
 
     /// The part of a range that lies in one page.

@@ -39,8 +39,8 @@ final class QueueReplicaState extends TableReplicaState {
     private record Claim(long id, long receipt, long lapseMicros) {
     }
 
-    QueueReplicaState(Entry.Attach origin, Tables tables) {
-        super(origin, tables);
+    QueueReplicaState(Entry.Attach origin, Tables tables, long expectedRows) {
+        super(origin, tables, expectedRows);
         charge = tables.payer().charge(Purpose.EXPIRY, spec().name());
     }
 
@@ -239,8 +239,9 @@ final class QueueReplicaState extends TableReplicaState {
             return in.list(each -> new Claim(each.i64(), each.i64(), each.i64()));
         }).forEach(claim -> claims.putLast(claim.id, claim));
         rows.load(records, (key, _) -> {
-            if (!claims.containsKey(Longs.fromByteArray(key))) {
-                addWaiting(Longs.fromByteArray(key));
+            long id = key.getLong(key.position());
+            if (!claims.containsKey(id)) {
+                addWaiting(id);
             }
         });
         recount();

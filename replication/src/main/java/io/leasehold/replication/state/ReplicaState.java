@@ -19,11 +19,12 @@ public abstract sealed class ReplicaState permits TableReplicaState, ObjectRepli
         this.origin = origin;
     }
 
-    static ReplicaState create(Entry.Attach origin, Tables tables, ObjectHost host) {
+    /// @param expectedRows how many a snapshot will add to its table; 0 if that is unknown
+    static ReplicaState create(Entry.Attach origin, Tables tables, ObjectHost host, long expectedRows) {
         return switch (origin.spec().kind()) {
-            case MAP -> new MapReplicaState(origin, tables);
-            case QUEUE -> new QueueReplicaState(origin, tables);
-            case COUNTER, MEMORY -> new MemoryReplicaState(origin, tables);
+            case MAP -> new MapReplicaState(origin, tables, expectedRows);
+            case QUEUE -> new QueueReplicaState(origin, tables, expectedRows);
+            case COUNTER, MEMORY -> new MemoryReplicaState(origin, tables, expectedRows);
             case OBJECT, SORTED_MAP -> new ObjectReplicaState(origin, tables, host);
         };
     }

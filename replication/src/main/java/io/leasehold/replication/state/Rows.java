@@ -1,13 +1,14 @@
 package io.leasehold.replication.state;
 
+import com.google.common.base.Preconditions;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Pieces;
 import io.leasehold.lease.internal.ledger.Purpose;
+import io.leasehold.replication.disk.SnapshotReader;
 import io.leasehold.structures.internal.client.map.change.ScannedEntry;
 import io.leasehold.structures.internal.client.map.replicated.ReplicaTable;
 import io.leasehold.structures.internal.node.map.ResidentRows;
-import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.nio.ByteBuffer;
@@ -35,6 +36,7 @@ final class Rows {
     /// The rows of one entry are written early when they take so much of the Java heap.
     private static final long TOUCHED_BYTES_MAX = 8 << 20;
     private static final int BATCH_ROWS = 256;
+    private static final int LONG_ROW_BYTES = 16 << 10;
     private static final byte[] ABSENT = {};
 
     private final Tables tables;
@@ -80,11 +82,11 @@ final class Rows {
         }
     }
 
-    Rows(Tables tables, Spec spec, int seed) {
+    Rows(Tables tables, Spec spec, int seed, long expectedRows) {
         this.tables = tables;
         name = spec.name();
         heap = tables.heapFor(spec);
-        table = tables.create(heap, seed);
+        table = tables.create(heap, seed, expectedRows);
     }
 
     String heap() {
@@ -157,7 +159,7 @@ final class Rows {
         }
     }
 
-    private static byte[] copyOf(ByteBuffer row) {
+    static byte[] copyOf(ByteBuffer row) {
         return Arrays.copyOfRange(row.array(), row.arrayOffset() + row.position(), row.arrayOffset() + row.limit());
     }
 
@@ -355,57 +357,93 @@ final class Rows {
                 .array();
     }
 
-    /// Reads the records of an image, and shows each key to `index` once, with a view of its row.
-    void load(Supplier<byte[]> records, BiConsumer<byte[], ByteBuffer> index) {
+    /// Reads the records of an image, and shows each key to `index` once, with its row. Both are views that last only for that call.
+    void load(Supplier<byte[]> records, BiConsumer<ByteBuffer, ByteBuffer> index) {
+        Supplier<ByteBuffer> views = records instanceof SnapshotReader file ? file::view : () -> ByteBuffer.wrap(records.get());
         Loading loading = new Loading(index);
         for (boolean hasMore = true; hasMore; flush()) {
-            hasMore = loading.readBatch(records);
-            loading.addBatch();
+            hasMore = loading.addBatch(views);
         }
     }
 
-    /// Adds the rows of an image, a batch at a time. A key that has a row keeps it.
-    private final class Loading implements UnaryOperator<@Nullable ByteBuffer> {
-        private final BiConsumer<byte[], ByteBuffer> index;
-        private final List<ByteBuffer> rows = new ArrayList<>();
-        private int next;
+    /// Adds the rows of an image. A key that has a row keeps it. It allocates nothing for a short row, because a new JVM pays for each
+    /// page of its heap that it touches.
+    private final class Loading implements Supplier<Boolean>, Runnable {
+        private final BiConsumer<ByteBuffer, ByteBuffer> index;
+        private ByteBuffer key = ByteBuffer.wrap(ABSENT);
+        private ByteBuffer row = key;
+        /// Whether the table has lacked the key. An attempt that fails may have stored the row all the same.
+        private boolean isNew;
 
-        Loading(BiConsumer<byte[], ByteBuffer> index) {
+        Loading(BiConsumer<ByteBuffer, ByteBuffer> index) {
             this.index = index;
         }
 
         /// Returns whether more records follow.
-        boolean readBatch(Supplier<byte[]> records) {
-            rows.clear();
-            for (long bytes = 0; rows.size() < BATCH_ROWS && bytes < TOUCHED_BYTES_MAX;) {
-                byte[] record = records.get();
-                if (record.length == 0) {
+        boolean addBatch(Supplier<ByteBuffer> records) {
+            long bytes = 0;
+            for (int i = 0; i < BATCH_ROWS && bytes < TOUCHED_BYTES_MAX; i++) {
+                ByteBuffer record = records.get();
+                if (!record.hasRemaining()) {
                     return false;
                 }
-                rows.add(Decoder.read(record, this::decode));
-                bytes += record.length;
+                bytes += record.remaining();
+                split(record);
+                add();
             }
             return true;
         }
 
-        private ByteBuffer decode(Decoder in) {
-            expect(in.bytes());
-            return in.view();
+        @SuppressWarnings("ByteBufferBackingArray") // A record's buffer wraps a whole array.
+        private void split(ByteBuffer record) {
+            if (key.array() != record.array()) {
+                key = record.duplicate();
+                row = record.duplicate();
+            }
+            select(record, key);
+            select(record, row);
+            Preconditions.checkArgument(!record.hasRemaining(), "bytes follow a row of '%s'", name);
+            if (row.remaining() > LONG_ROW_BYTES) {
+                // The engine keeps the array of its last key.
+                key = ByteBuffer.wrap(copyOf(key));
+            }
         }
 
-        void addBatch() {
-            for (next = 0; next < rows.size(); next++) {
-                update(expected.get(next), this);
+        private void select(ByteBuffer record, ByteBuffer part) {
+            int length = record.remaining() < Integer.BYTES ? -1 : record.getInt();
+            Preconditions.checkArgument(length >= 0 && length <= record.remaining(), "a row of '%s' ends early", name);
+            part.limit(record.position() + length).position(record.position());
+            record.position(part.limit());
+        }
+
+        private void add() {
+            isNew = false;
+            // The table lacks what has been gathered.
+            if (touched.isEmpty() && tables.get(this)) {
+                grow(isNew ? (long) OVERHEAD_BYTES + key.remaining() + row.remaining() : 0);
+            } else {
+                byte[] own = copyOf(key);
+                byte[] stored = Rows.this.get(own);
+                if (stored == null) {
+                    isNew = true;
+                    set(own, copyOf(row));
+                } else if (isNew) {
+                    grow(bytesOf(own, stored));
+                }
+            }
+            if (isNew) {
+                index.accept(key, row);
             }
         }
 
         @Override
-        public ByteBuffer apply(@Nullable ByteBuffer stored) {
-            if (stored != null) {
-                return stored;
-            }
-            index.accept(expected.get(next), rows.get(next));
-            return rows.get(next);
+        public Boolean get() {
+            return table.tryAdd(key, row, this);
+        }
+
+        @Override
+        public void run() {
+            isNew = true;
         }
     }
 

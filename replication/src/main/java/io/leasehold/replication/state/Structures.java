@@ -3,6 +3,7 @@ package io.leasehold.replication.state;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import io.leasehold.replication.disk.SnapshotReader;
 import io.leasehold.structures.internal.node.machine.ObjectHost;
 import io.leasehold.structures.internal.replicated.protocol.Command;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
@@ -148,7 +149,11 @@ public final class Structures extends GroupContents {
     }
 
     private ReplicaState add(Entry.Attach attach) {
-        ReplicaState held = ReplicaState.create(attach, tables, host);
+        return add(attach, 0);
+    }
+
+    private ReplicaState add(Entry.Attach attach, long expectedRows) {
+        ReplicaState held = ReplicaState.create(attach, tables, host, expectedRows);
         tables.noteGrowth(EMPTY_BYTES);
         bySlot.put(attach.slot(), held);
         count++;
@@ -313,7 +318,7 @@ public final class Structures extends GroupContents {
             if (listed.spec().kind().isObject()) {
                 loadObject(listed, records);
             } else {
-                add(listed).load(records);
+                add(listed, records instanceof SnapshotReader file ? file.recordsAhead() : 0).load(records);
             }
         }
         findDue();

@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 abstract sealed class TableReplicaState extends ReplicaState permits MapReplicaState, QueueReplicaState, MemoryReplicaState {
     final Rows rows;
 
-    TableReplicaState(Entry.Attach origin, Tables tables) {
+    TableReplicaState(Entry.Attach origin, Tables tables, long expectedRows) {
         super(origin);
-        rows = new Rows(tables, origin.spec(), origin.seed());
+        rows = new Rows(tables, origin.spec(), origin.seed(), expectedRows);
     }
 
     @Override

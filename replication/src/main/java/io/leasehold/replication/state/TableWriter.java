@@ -19,9 +19,9 @@ final class TableWriter {
     private final ResidentRows resident;
 
     /// Creates the table; see [ReplicaTable#create].
-    TableWriter(Session session, String heap, int seed, Pacing pacing) {
+    TableWriter(Session session, String heap, int seed, long expectedRows, Pacing pacing) {
         RemoteHeap created = session.openHeap(heap, ReplicaTable.ROOT_BYTES);
-        table = ReplicaTable.create(session, created, seed, pacing);
+        table = ReplicaTable.create(session, created, seed, expectedRows, pacing);
         residents = () -> new ResidentRows(session, created, ReplicaTable.ROW_CODEC);
         resident = residents.get();
     }
@@ -48,6 +48,11 @@ final class TableWriter {
     /// keep the row. It may have run even if the result is false. Both buffers are views of arrays, and neither side keeps them.
     boolean tryUpdate(byte[] key, UnaryOperator<@Nullable ByteBuffer> change) {
         return resident.tryUpdate(key, change);
+    }
+
+    /// See [ResidentRows#tryAdd].
+    boolean tryAdd(ByteBuffer key, ByteBuffer row, Runnable ifNew) {
+        return resident.tryAdd(key, row, ifNew);
     }
 
     /// Stores each row under its key, or removes the key if the row is `null`. The keys must differ.

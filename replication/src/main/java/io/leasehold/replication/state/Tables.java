@@ -122,8 +122,8 @@ public final class Tables {
         }
     }
 
-    TableWriter create(String heap, int seed) {
-        return get(() -> new TableWriter(session.successor(Duration.ZERO), heap, seed, pacing));
+    TableWriter create(String heap, int seed, long expectedRows) {
+        return get(() -> new TableWriter(session.successor(Duration.ZERO), heap, seed, expectedRows, pacing));
     }
 
     void destroy(String heap) {

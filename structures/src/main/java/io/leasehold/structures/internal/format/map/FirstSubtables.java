@@ -17,6 +17,9 @@ public final class FirstSubtables {
     private static final double LOAD = 0.75;
     /// One WRITE, and hence one lease, covers subtables of up to so many bytes.
     private static final int WRITE_BYTES = 128 << 10;
+    /// Each lease costs a round trip, so a large map takes longer WRITEs, as long as it needs so many.
+    private static final int WRITES_MIN = 8;
+    private static final int LONG_WRITE_BYTES = 1 << 20;
 
     private FirstSubtables() {
     }
@@ -29,7 +32,8 @@ public final class FirstSubtables {
     /// Writes `2^depth` subtables, and returns the entries of their directory. If the node lacks the memory, it keeps none.
     static MemorySegment write(Memory memory, Access access, SubtableShape shape, int depth) {
         int count = 1 << depth;
-        int together = Math.clamp(Integer.highestOneBit(WRITE_BYTES / shape.bytes()), 1, count);
+        int writeBytes = Math.clamp((long) count * shape.bytes() / WRITES_MIN, WRITE_BYTES, LONG_WRITE_BYTES);
+        int together = Math.clamp(Integer.highestOneBit(writeBytes / shape.bytes()), 1, count);
         int bytes = together * shape.bytes();
         MemorySegment directory = MemorySegment.ofArray(new long[count]);
         MemorySegment image = MemorySegment.ofArray(new byte[bytes]);

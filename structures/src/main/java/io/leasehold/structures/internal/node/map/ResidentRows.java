@@ -28,9 +28,12 @@ public final class ResidentRows {
     private static final int ROW_BYTES_MAX = 256 << 10;
     /// The applier waits while a scan reads so much.
     private static final int SCANNED_BYTES_MAX = 1 << 20;
+    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
+    private static final Runnable NO_ACTION = () -> { };
 
     private final Supplier<@Nullable ResidentCaller> callers;
     private final String rowCodec;
+    private final Addition addition = new Addition();
     private @Nullable ResidentCaller caller;
     /// The node makes a new view of the heap whenever its engine has been idle.
     private @Nullable ResidentMemory memory;
@@ -109,8 +112,42 @@ public final class ResidentRows {
             ByteBuffer stored = block == null ? null : block.value();
             ByteBuffer row = change.apply(stored);
             return row == stored || (row == null ? remove(mapIn(view))
-                    : store(mapIn(view), key, row.array(), row.arrayOffset() + row.position(), row.remaining()));
+                    : store(mapIn(view), key.length, row.array(), row.arrayOffset() + row.position(), row.remaining()));
         });
+    }
+
+    /// Stores `row` unless `key` has one, and returns whether the key has a row now. Both buffers are views of arrays.
+    ///
+    /// @param ifNew runs when the key is found to have none
+    public boolean tryAdd(ByteBuffer key, ByteBuffer row, Runnable ifNew) {
+        addition.key = key;
+        addition.row = row;
+        addition.ifNew = ifNew;
+        try {
+            return visit(addition);
+        } finally {
+            addition.key = NO_BYTES;
+            addition.row = NO_BYTES;
+            addition.ifNew = NO_ACTION;
+        }
+    }
+
+    /// One object serves all rows of a snapshot, where a lambda would be allocated for each.
+    private final class Addition implements NoInline.Step<ResidentMemory, RuntimeException> {
+        ByteBuffer key = NO_BYTES;
+        ByteBuffer row = NO_BYTES;
+        Runnable ifNew = NO_ACTION;
+
+        @Override
+        public boolean test(ResidentMemory view) {
+            ResidentMap table = mapIn(view);
+            table.key(key.array(), key.arrayOffset() + key.position(), key.remaining());
+            if (table.find(false) != null) {
+                return true;
+            }
+            ifNew.run();
+            return store(table, key.remaining(), row.array(), row.arrayOffset() + row.position(), row.remaining());
+        }
     }
 
     /// Stores each row under its key, or removes the key if the row is `null`. Returns for how many of the first keys it has done that.
@@ -128,7 +165,7 @@ public final class ResidentRows {
     private boolean trySet(byte[] key, byte @Nullable [] row) {
         return visit(view -> {
             lookUp(view, key, false);
-            return row == null ? remove(mapIn(view)) : store(mapIn(view), key, row, 0, row.length);
+            return row == null ? remove(mapIn(view)) : store(mapIn(view), key.length, row, 0, row.length);
         });
     }
 
@@ -175,9 +212,9 @@ public final class ResidentRows {
     }
 
     /// Stores a row under the key that `table` has just looked up.
-    private boolean store(ResidentMap table, byte[] key, byte[] row, int at, int length) {
+    private boolean store(ResidentMap table, int keyBytes, byte[] row, int at, int length) {
         hasWritten = true;
-        if (key.length + length > ROW_BYTES_MAX) {
+        if (keyBytes + length > ROW_BYTES_MAX) {
             return false;
         }
         table.value(row, at, length, 0);

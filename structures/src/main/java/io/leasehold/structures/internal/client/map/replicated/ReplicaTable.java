@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.map.replicated;
 
 import com.google.common.collect.Lists;
+import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.ReservedNames;
@@ -45,18 +46,26 @@ public final class ReplicaTable implements AutoCloseable {
 
     private final Handle<MapEngine<byte[], byte[]>> handle;
 
-    private ReplicaTable(Session session, RemoteHeap heap, MapOptions options, AccessPath path, OptionalInt seed, Pacing pacing) {
+    private ReplicaTable(Session session, RemoteHeap heap, MapOptions options, AccessPath path, NewMap fresh, Pacing pacing) {
         handle = Handle.open(heap.name(), new AttachmentFactory(session, heap, Protection.STRUCTURE, LeaseTerms.DEFAULT, pacing),
                 MapRoot.limitOf(options),
-                memory -> MapEngine.of(MapContext.open(heap.name(), memory, options, Codec.BYTES, MapCodecs.ROWS,
-                        new NewMap(0, seed, MapTraits.PLAIN)), path));
+                memory -> MapEngine.of(MapContext.open(heap.name(), memory, options, Codec.BYTES, MapCodecs.ROWS, fresh), path));
     }
 
     /// Creates a table in a new heap, whose root has [#ROOT_BYTES].
     ///
     /// @param seed of the hash. All copies of a structure have the same, so a scan can go on in any of them.
-    public static ReplicaTable create(Session session, RemoteHeap heap, int seed, Pacing pacing) {
-        return new ReplicaTable(session, heap, APPLIER, AccessPath.ONE_SIDED, OptionalInt.of(seed), pacing);
+    /// @param expectedRows for which it gets subtables at once, if the node has the room
+    public static ReplicaTable create(Session session, RemoteHeap heap, int seed, long expectedRows, Pacing pacing) {
+        try {
+            return new ReplicaTable(session, heap, APPLIER, AccessPath.ONE_SIDED,
+                    new NewMap(expectedRows, OptionalInt.of(seed), MapTraits.PLAIN), pacing);
+        } catch (CapacityException e) {
+            if (expectedRows == 0) {
+                throw e;
+            }
+            return create(session, heap, seed, 0, pacing);
+        }
     }
 
     /// Opens a table to read it.
@@ -65,7 +74,7 @@ public final class ReplicaTable implements AutoCloseable {
         NearCache cache = options.nearCache() instanceof NearCache.Within within ? NearCache.validated(within.maxEntries())
                 : options.nearCache();
         return new ReplicaTable(session, session.openHeap(heap), options.withProtection(Protection.STRUCTURE).withNearCache(cache), path,
-                OptionalInt.empty(), pacing);
+                new NewMap(0, OptionalInt.empty(), MapTraits.PLAIN), pacing);
     }
 
     private @Nullable MappedReads<byte[], byte[]> mapped() {
