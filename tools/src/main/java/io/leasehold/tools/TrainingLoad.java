@@ -6,36 +6,47 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.RemoteAtomicLong;
+import io.leasehold.structures.RemoteHashMap;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Puts load on the nodes of a [TrainingMain], so that their JVM records which code is hot and how it runs.
 final class TrainingLoad {
 
     private static final String VALUE = "v".repeat(100);
     private static final int KEYS = 20_000;
+    private static final int BATCH_KEYS = 500;
+    /// So many make one snapshot due, and leave a log behind it.
+    private static final int LOADED_BATCHES = 180;
     /// A slow disk or a busy machine gives a cache with fewer profiles.
-    private static final Duration PHASE_MAX = Duration.ofSeconds(20);
+    private static final Duration PHASE_MAX = Duration.ofSeconds(12);
+    private static final int ATTEMPTS_MAX = 60;
+    private static final Duration ATTEMPT_PAUSE = Duration.ofMillis(500);
 
     private TrainingLoad() {
     }
 
     /// @param members the addresses of three durable members, with commas
-    static void run(String members) throws InterruptedException {
-        try (Leasehold client = connect(members, Link.TCP)) {
-            Map<String, String> map = client.map("replicated", Codec.UTF_8, Codec.UTF_8).replicas(3).open();
-            BlockingQueue<String> queue = client.queue("replicated-queue", Codec.UTF_8).replicas(3).open();
-            repeat(4, 200, i -> use(map, queue, i));
-            repeat(200, 150_000, i -> map.put("k" + i % KEYS, VALUE));
-            repeat(1, 4000, i -> map.put("k" + i, VALUE));
-            repeat(1, 10_000, i -> map.get("k" + i));
+    /// @param crash has the first member crash and restart soon
+    static void run(String members, Runnable crash) throws InterruptedException {
+        try (Leasehold client = obtain(() -> connect(members, Link.TCP))) {
+            loadReplicas(client, crash);
         }
         for (Link link : List.of(Link.TCP, Link.SHARED_MEMORY)) {
             try (Leasehold client = connect(members, link)) {
@@ -46,6 +57,57 @@ final class TrainingLoad {
                 // Not every system has shared memory to give.
             }
         }
+    }
+
+    private static void loadReplicas(Leasehold client, Runnable crash) throws InterruptedException {
+        RemoteHashMap<String, String> map = obtain(() -> client.map("replicated", Codec.UTF_8, Codec.UTF_8).replicasOn(0, 1, 2).open());
+        BlockingQueue<String> queue = obtain(() -> client.queue("replicated-queue", Codec.UTF_8).replicas(3).open());
+        RemoteAtomicLong counter = obtain(() -> client.counter("replicated-counter").replicas(3).open());
+        repeat(4, 100, i -> use(map, queue, i));
+        repeat(1, LOADED_BATCHES, batch -> map.putAll(keysOf(batch).collect(Collectors.toMap(key -> key, _ -> VALUE))));
+        crash.run();
+        repeat(8, 2000, i -> {
+            counter.incrementAndGet();
+            queue.add(VALUE);
+            queue.poll();
+        });
+        repeat(8, 1500, i -> {
+            Lock lock = client.lock("lock" + i % 16);
+            lock.lock();
+            lock.unlock();
+        });
+        repeat(1, 20, batch -> {
+            keysOf(batch).map(key -> map.async().set(key, VALUE)).toList().forEach(CompletableFuture::join);
+            queue.addAll(Collections.nCopies(BATCH_KEYS, VALUE));
+            queue.drainTo(new ArrayList<>());
+        });
+        repeat(200, 60_000, i -> map.put("k" + i % KEYS, VALUE));
+        repeat(1, 3000, i -> map.put("k" + i, VALUE));
+        repeat(1, 10_000, i -> map.get("k" + i));
+    }
+
+    private static Stream<String> keysOf(int batch) {
+        return IntStream.range(batch * BATCH_KEYS, (batch + 1) * BATCH_KEYS).mapToObj(i -> "k" + i);
+    }
+
+    /// Repeats a step until it succeeds, and throws its last failure if it never does. The training has a low priority, so on a busy
+    /// machine its nodes may miss any timeout.
+    static void insist(Runnable step) throws InterruptedException {
+        Runnable _ = obtain(() -> {
+            step.run();
+            return step;
+        });
+    }
+
+    private static <T> T obtain(Supplier<T> step) throws InterruptedException {
+        for (int attempt = 1; attempt < ATTEMPTS_MAX; attempt++) {
+            try {
+                return step.get();
+            } catch (RuntimeException _) {
+                Thread.sleep(ATTEMPT_PAUSE);
+            }
+        }
+        return step.get();
     }
 
     private static Leasehold connect(String members, Link link) {
@@ -67,7 +129,11 @@ final class TrainingLoad {
             for (int thread = 0; thread < threads; thread++) {
                 callers.execute(() -> {
                     for (int i = left.getAndDecrement(); i > 0; i = left.getAndDecrement()) {
-                        operation.accept(i);
+                        try {
+                            operation.accept(i);
+                        } catch (RuntimeException e) {
+                            System.err.println("an operation of the training has failed: " + e);
+                        }
                     }
                 });
             }

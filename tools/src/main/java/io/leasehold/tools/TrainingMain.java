@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -21,6 +23,9 @@ final class TrainingMain {
     private static final String LOOPBACK = "127.0.0.1";
     private static final int MEMBERS = 3;
     private static final List<String> PLAIN = List.of("put m k v", "get m k", "get m missing");
+    private static final int MEMBER_MEBIBYTES = 96;
+    /// The client prints this line when the first member is to crash.
+    private static final String CRASH = "crash now";
 
     private TrainingMain() {
     }
@@ -33,22 +38,39 @@ final class TrainingMain {
             case "commands" -> trainCommands(arguments[1]);
             default -> {
                 runCommands(arguments[1].split(",", -1)[0]);
-                TrainingLoad.run(arguments[1]);
+                TrainingLoad.run(arguments[1], () -> System.out.println(CRASH));
             }
         }
         System.exit(0);
     }
 
-    /// Three members share this JVM, so that it records the profiles of a leader and of a follower.
+    /// Three members share this JVM, so that it records the profiles of a leader and of a follower. The first begins as a process of its
+    /// own, and crashes while it leads. This JVM thus also sees a fail-over, and a restart from a snapshot and a log.
     private static void trainNode(Path data) throws IOException {
         List<Integer> ports = freePorts();
         List<String> members = ports.stream().map(port -> LOOPBACK + ":" + port).toList();
-        List<DurableNode> nodes = IntStream.range(0, MEMBERS).mapToObj(node -> DurableNode.start(
-                NodeOptions.ofMemory(64 << 20).withNode(node).withDevice(DeviceOptions.soft().withAddress(LOOPBACK, ports.get(node))),
-                data.resolve(String.valueOf(node)), members)).toList();
+        IntFunction<DurableNode> start = node -> DurableNode.start(NodeOptions.ofMemory((long) MEMBER_MEBIBYTES << 20).withNode(node)
+                .withDevice(DeviceOptions.soft().withAddress(LOOPBACK, ports.get(node))), data.resolve(String.valueOf(node)), members);
+        String[] firstMember = {"node", "--memory", MEMBER_MEBIBYTES + "m", "--data", data.resolve("0").toString(), "--node", "0",
+            "--members", String.join(",", members), "--until-stdin-closes"};
+        Process first = child(LeaseholdMain.class, firstMember);
+        List<DurableNode> others = IntStream.range(1, MEMBERS).mapToObj(start).toList();
         Process client = child(TrainingMain.class, "client", String.join(",", members));
+        boolean isCrashDue = client.inputReader(UTF_8).lines().anyMatch(CRASH::equals);
+        first.destroyForcibly().onExit().join();
+        Preconditions.checkState(isCrashDue, "the client has failed");
+        // It restarts as the launcher starts a node, and stops when this JVM exits.
+        Thread.ofPlatform().daemon().start(() -> launch(Arrays.copyOf(firstMember, firstMember.length - 1)));
         Preconditions.checkState(client.onExit().join().exitValue() == 0, "the client has failed");
-        nodes.forEach(DurableNode::close);
+        others.forEach(DurableNode::close);
+    }
+
+    private static void launch(String[] arguments) {
+        try {
+            LeaseholdMain.main(arguments);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("the first member has not restarted", e);
+        }
     }
 
     private static List<Integer> freePorts() throws IOException {
@@ -59,7 +81,7 @@ final class TrainingMain {
         }
     }
 
-    private static void trainCommands(String data) throws IOException {
+    private static void trainCommands(String data) throws IOException, InterruptedException {
         Process node = child(LeaseholdMain.class, "node", "--memory", "64m", "--data", data, "--until-stdin-closes");
         try {
             runCommands(node.inputReader(UTF_8).lines().filter(line -> line.startsWith("leasehold node 0 at ")).findFirst().orElseThrow()
@@ -70,10 +92,15 @@ final class TrainingMain {
         }
     }
 
-    private static void runCommands(String address) {
+    /// A command that fails may have taken effect, so that its repetition or a later one fails too. Only the first has to succeed.
+    private static void runCommands(String address) throws InterruptedException {
         for (String command : USUAL) {
             String[] words = (command + " --timeout 60 --node " + address).split(" ", -1);
-            Preconditions.checkState(LeaseholdMain.execute(words) == 0, "'%s' has failed", command);
+            if (command.equals(USUAL.getFirst())) {
+                TrainingLoad.insist(() -> Preconditions.checkState(LeaseholdMain.execute(words) == 0, "'%s' has failed", command));
+            } else if (LeaseholdMain.execute(words) != 0) {
+                int _ = LeaseholdMain.execute(words);
+            }
         }
         // These cannot have a longer timeout, so they may fail on a busy machine. The cache is still worth having.
         for (String command : PLAIN) {
@@ -83,7 +110,7 @@ final class TrainingMain {
 
     private static Process child(Class<?> main, String... arguments) throws IOException {
         Stream<String> java = Stream.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1",
-                "-Xmx128m", "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), main.getName());
+                "-Xmx192m", "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"), main.getName());
         return new ProcessBuilder(Stream.concat(java, Stream.of(arguments)).toList()).redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }
