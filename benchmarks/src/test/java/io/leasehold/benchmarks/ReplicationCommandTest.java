@@ -35,7 +35,8 @@ final class ReplicationCommandTest {
     void theLatestValuesAreVerifiedAfterEachRestart() throws Exception {
         assertThat(BenchProcess.run("replication", "--parts", "RESTART", "--entries", "1500", "--overwrites", "1"))
                 .containsPattern("pass 1: restart in [0-9.]+ s, 1,500 values verified")
-                .containsPattern("pass 2: restart in [0-9.]+ s, 1,500 values verified");
+                .containsPattern("pass 2: restart in [0-9.]+ s, 1,500 values verified")
+                .containsPattern("clean stop in [0-9.]+ s, start in [0-9.]+ s, 1,500 values verified");
     }
 
     @Test

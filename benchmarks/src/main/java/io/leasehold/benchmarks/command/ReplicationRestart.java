@@ -15,7 +15,8 @@ import java.util.function.ToDoubleFunction;
 
 /// Disk use and the time of a restart, for maps of growing size: after loading, and after overwriting every entry several times.
 ///
-/// A restart follows `kill -9` of all nodes. It lasts from their start until a read has returned and all replicas have caught up.
+/// A restart follows `kill -9` of all nodes. It lasts from their start until a read has returned and all replicas have caught up. A last
+/// one follows a clean stop, and has no target.
 ///
 /// @param sizes in ascending order
 record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
@@ -74,7 +75,12 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
             for (int version = 1; version <= overwrites; version++) {
                 mebibytes = Math.max(mebibytes, write(data, version, nodes, client));
             }
-            return new Row(data.entries(), loaded, new Cost(mebibytes, restart(data, overwrites, nodes, client)));
+            Cost overwritten = new Cost(mebibytes, restart(data, overwrites, nodes, client));
+            long start = System.nanoTime();
+            nodes.stopAll();
+            String what = String.format(Locale.ROOT, "clean stop in %.1f s, start", (System.nanoTime() - start) / 1e9);
+            double _ = start(what, data, overwrites, nodes, client);
+            return new Row(data.entries(), loaded, overwritten);
         }
     }
 
@@ -92,13 +98,17 @@ record ReplicationRestart(List<Workload> sizes, Link link, int overwrites) {
 
     private static double restart(Workload data, int version, LeaseholdQuorum nodes, Worker client) throws Exception {
         nodes.killAll();
+        return start("restart", data, version, nodes, client);
+    }
+
+    private static double start(String what, Workload data, int version, LeaseholdQuorum nodes, Worker client) throws Exception {
         long start = System.nanoTime();
         ReplicationStage.startAll(nodes);
         client.perform(new SweepMap(data, false, version, 1));
         nodes.awaitLeader();
         double seconds = (System.nanoTime() - start) / 1e9;
         long verified = client.perform(new SweepMap(data, false, version, data.entries()));
-        System.out.printf(Locale.ROOT, "%,d entries, pass %d: restart in %.1f s, %,d values verified%n", data.entries(), version + 1,
+        System.out.printf(Locale.ROOT, "%,d entries, pass %d: %s in %.1f s, %,d values verified%n", data.entries(), version + 1, what,
                 seconds, verified);
         return seconds;
     }

@@ -45,6 +45,11 @@ public final class LeaseholdQuorum implements Quorum {
         }
     }
 
+    /// Stops all members by SIGTERM, and waits until they are gone.
+    public void stopAll() {
+        cluster.stop(cluster.all());
+    }
+
     /// Has the members that start from now on apply the operations of objects on so many threads.
     public void applyOn(int threads) {
         javaOptions = List.of("-Dleasehold.objects.threads=" + threads);
