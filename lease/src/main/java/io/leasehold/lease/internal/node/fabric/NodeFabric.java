@@ -85,8 +85,8 @@ public final class NodeFabric implements AutoCloseable {
                 completionsMax / limits.connectionCompletionsMax() - connectionsMax);
         Arena arena = Arena.ofShared();
         // A card pins all pages anyway.
-        memory = (isUrgent && isSoftware() ? LazyMemory.allocate(options.memoryBytes(), arena) : Optional.<MemorySegment>empty())
-                .orElseGet(() -> arena.allocate(options.memoryBytes(), PAGE_BYTES));
+        memory = (isUrgent && isSoftware() ? LazyMemory.allocate(options.memoryBytes(), arena, options.clock())
+                : Optional.<MemorySegment>empty()).orElseGet(() -> arena.allocate(options.memoryBytes(), PAGE_BYTES));
         backing = choose(options);
         sideLimits = new SideLimits(device, options, backing);
         spareLockedBytes = LockedMemory.spareBytes(device, options, backing);

@@ -27,7 +27,7 @@ final class LazyMemoryTest {
     void theNodeComesToHaveAllItsPages_andTheyAreZero() {
         int bytes = (9 << 20) + 64;
         try (Arena arena = Arena.ofShared()) {
-            MemorySegment memory = LazyMemory.allocate(bytes, arena).orElseThrow();
+            MemorySegment memory = LazyMemory.allocate(bytes, arena, System::nanoTime).orElseThrow();
             Await.until(Duration.ofSeconds(50), "the process has all pages", () -> hasAllPages(memory));
             assertThat(memory.mismatch(MemorySegment.ofArray(new byte[bytes]))).isNegative();
         }
