@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 /// Has the replicas of a node that is about to stop write snapshots, since those load faster than their logs replay. They are ordinary
 /// snapshots, so the process may be killed at any point, and closing a replica abandons one that is not done. Not thread-safe.
 final class LastSnapshots {
-    /// With the hand-over that follows, a stop fits into the 10 s that Docker allows by default.
+    /// It leaves the hand-over half of the 10 s that Docker allows for a stop by default.
     static final Duration TIME_MAX = Duration.ofSeconds(5);
     /// A larger state would not be written in that time, and its sync could hold up the stop.
     static final long STATE_BYTES_MAX = 1L << 30;
