@@ -45,18 +45,20 @@ public final class ProcessMeter implements Closeable {
 
     private final List<Watched> jvms = new ArrayList<>();
 
+    /// @param seconds for how long the meter has counted
     /// @param allocatedBytes on the Java heap
     /// @param waits how often the threads of each kind have given up their processor. Each hand-off to a sleeping thread is one such wait,
     ///        and a sync is one or several. Those of a thread that ends during the step are missing.
-    public record Effort(long cpuNanos, long allocatedBytes, Map<String, Long> waits) {
+    public record Effort(double seconds, long cpuNanos, long allocatedBytes, Map<String, Long> waits) {
         public long allWaits() {
             return waits.values().stream().mapToLong(Long::longValue).sum();
         }
     }
 
+    /// @param seconds for how long the meter has counted
     /// @param syncs of files and directories
     /// @param messages the requests and responses between the JVMs
-    public record Traffic(long syncs, long messages) {
+    public record Traffic(double seconds, long syncs, long messages) {
     }
 
     private ProcessMeter() {
@@ -78,11 +80,15 @@ public final class ProcessMeter implements Closeable {
 
     /// Reads counters before and after the step, and so does not slow it.
     public Effort effort(LockStep.Step step) throws Exception {
-        Effort before = totals();
+        long startNanos = System.nanoTime();
+        long cpuBefore = cpuNanos();
+        long bytesBefore = allocatedBytes();
         Map<Long, Long> waitsBefore = waitsByThread();
         step.run();
         Map<Long, Long> waitsAfter = waitsByThread();
-        Effort after = totals();
+        long allocatedBytes = allocatedBytes() - bytesBefore;
+        long cpuNanos = cpuNanos() - cpuBefore;
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
         Map<Long, String> kinds = new HashMap<>();
         for (Watched jvm : jvms) {
             jvm.addKindsOfThreads(kinds);
@@ -90,12 +96,15 @@ public final class ProcessMeter implements Closeable {
         Map<String, Long> waits = new TreeMap<>();
         waitsAfter.forEach((thread, count) ->
                 waits.merge(kinds.getOrDefault(thread, UNNAMED), count - waitsBefore.getOrDefault(thread, 0L), Long::sum));
-        return new Effort(after.cpuNanos - before.cpuNanos, after.allocatedBytes - before.allocatedBytes, waits);
+        return new Effort(seconds, cpuNanos, allocatedBytes, waits);
     }
 
-    private Effort totals() {
-        return new Effort(jvms.stream().mapToLong(jvm -> jvm.process.info().totalCpuDuration().orElseThrow().toNanos()).sum(),
-                jvms.stream().mapToLong(jvm -> jvm.threads.getTotalThreadAllocatedBytes()).sum(), Map.of());
+    private long cpuNanos() {
+        return jvms.stream().mapToLong(jvm -> jvm.process.info().totalCpuDuration().orElseThrow().toNanos()).sum();
+    }
+
+    private long allocatedBytes() {
+        return jvms.stream().mapToLong(jvm -> jvm.threads.getTotalThreadAllocatedBytes()).sum();
     }
 
     private Map<Long, Long> waitsByThread() throws IOException {
@@ -122,6 +131,7 @@ public final class ProcessMeter implements Closeable {
     public Traffic traffic(Set<Integer> ports, LockStep.Step step) throws Exception {
         Path file = Files.createTempFile("leasehold-traffic", ".jfr");
         try {
+            long startNanos = System.nanoTime();
             for (Watched jvm : jvms) {
                 jvm.recording = jvm.recorder.newRecording();
                 jvm.recorder.setRecordingSettings(jvm.recording, EVENTS);
@@ -129,6 +139,7 @@ public final class ProcessMeter implements Closeable {
             }
             step.run();
             jvms.forEach(jvm -> jvm.recorder.stopRecording(jvm.recording));
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
             long syncs = 0;
             long responses = 0;
             for (Watched jvm : jvms) {
@@ -142,7 +153,7 @@ public final class ProcessMeter implements Closeable {
                     }
                 }
             }
-            return new Traffic(syncs, 2 * responses);
+            return new Traffic(seconds, syncs, 2 * responses);
         } finally {
             Files.delete(file);
         }
