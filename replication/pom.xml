@@ -30,6 +30,13 @@
       <artifactId>ratis-server</artifactId>
       <version>${ratis.version}</version>
     </dependency>
+    <!-- Ratis does not start without a registry for its metrics. -->
+    <dependency>
+      <groupId>org.apache.ratis</groupId>
+      <artifactId>ratis-metrics-default</artifactId>
+      <version>${ratis.version}</version>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Sends the log of Ratis to the JDK's; a program that embeds a node may choose another binding. -->
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -109,13 +109,6 @@
       <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The nodes of earlier releases, which run with these libraries, do not start without it. -->
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-metrics-default</artifactId>
-      <version>${ratis.version}</version>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

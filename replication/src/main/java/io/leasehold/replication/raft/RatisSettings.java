@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys.LeaderElection;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
@@ -22,6 +23,11 @@ final class RatisSettings {
     static final int CACHED_SEGMENTS = 1;
     private static final Duration HURRIED_MIN = Duration.ofMillis(20);
     private static final Duration HURRIED_MAX = Duration.ofMillis(200);
+
+    static {
+        // Without a reporter Ratis registers each metric with JMX, which holds up a start and a new leader.
+        MetricRegistries.global().addReporterRegistration(_ -> { }, _ -> { });
+    }
 
     private RatisSettings() {
     }
