@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /// Three processes that run one group of Ratis and nothing else, to show which costs of a replicated write are Ratis's.
 ///
-/// They have a node's `RatisSettings`, `Wakeup` and `IdleMetrics`, and its streams over TCP. Each writer has such a stream too, and so a
+/// They have a node's `RatisSettings` and `Wakeup`, and its streams over TCP. Each writer has such a stream too, and so a
 /// thread at the leader, whereas the writers of a node's client share one. That thread submits the write as an entry of its own, and the
 /// applier responds.
 ///

@@ -1,5 +1,6 @@
 package io.leasehold.replication.raft;
 
+import com.google.common.base.Verify;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import io.leasehold.structures.internal.replicated.protocol.Request;
@@ -31,6 +32,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /// Has Ratis handle the messages for one replica, and lets a response out only when all that it promises is durable. Thread-safe.
 final class RaftRpcHandler {
+    private static final int ALIASED_BYTES_MIN = 16 << 10;
+
     private final int group;
     private final RaftServer.Division division;
     private final RaftServer server;
@@ -82,10 +85,10 @@ final class RaftRpcHandler {
         return reply.thenApply(MessageLite::toByteArray);
     }
 
-    /// The entries stay in the bytes that have arrived.
+    /// Long entries stay in the bytes that have arrived. A short one would keep several times its length in the log's cache.
     private static AppendEntriesRequestProto parseAppend(ByteBuffer message) throws IOException {
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
-        in.enableAliasing(true);
+        in.enableAliasing(message.remaining() > ALIASED_BYTES_MIN);
         return AppendEntriesRequestProto.parseFrom(in);
     }
 
@@ -158,6 +161,10 @@ final class RaftRpcHandler {
             return appending;
         }
         awaitAppends();
+        if (replica.isStopped()) {
+            // Ratis tells the replica of a failed write before it fails the append, and keeps the entries.
+            throw new IOException("this replica of group " + group + " has stopped");
+        }
         appending = (endsBeforeConfiguration(request) ? acknowledgeStored(request) : server.appendEntriesAsync(request))
                 .thenApply(said -> confirm(request, said));
         appended = span;
@@ -200,7 +207,9 @@ final class RaftRpcHandler {
             replica.promises().keepTerm(request.getLeaderTerm());
             if (request.getEntriesCount() > 0) {
                 TermIndex last = TermIndex.valueOf(request.getEntriesList().getLast());
-                replica.promises().afterAppend(last, division.getRaftLog().getFlushIndex());
+                long flushedIndex = division.getRaftLog().getFlushIndex();
+                Verify.verify(last.getIndex() <= flushedIndex || last.getTerm() < request.getLeaderTerm(), "%s is not synced", last);
+                replica.promises().afterAppend(last, flushedIndex);
             }
             replica.snapshots().discardPieces();
         }

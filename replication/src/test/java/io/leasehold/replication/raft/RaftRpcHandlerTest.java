@@ -86,7 +86,7 @@ final class RaftRpcHandlerTest {
     Path root;
     private final Leasehold client = Leasehold.embedded();
     private final CountDownLatch disk = new CountDownLatch(1);
-    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final AtomicInteger claims = new AtomicInteger();
     private final AtomicInteger probes = new AtomicInteger();
     private final AtomicLong skippedNanos = new AtomicLong();
@@ -277,6 +277,20 @@ final class RaftRpcHandlerTest {
         disk.countDown();
         assertAcknowledged(first);
         assertAcknowledged(repeated);
+    }
+
+    /// Ratis keeps the entry in its cache, and the node takes a moment to stop.
+    @Test
+    void anAppendWhoseSyncHasFailedIsNeverAcknowledged() throws IOException {
+        disk.countDown();
+        assertAcknowledged(append(1, "first"));
+        Files.delete(file("current/log_inprogress_0"));
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> append(1, "first", "second").join()).hasRootCauseInstanceOf(IOException.class);
+        }
+        assertThat(failure).isDone();
+        failure = new CompletableFuture<>();
     }
 
     @Test
