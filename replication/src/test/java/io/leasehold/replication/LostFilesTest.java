@@ -11,6 +11,7 @@ import io.leasehold.lease.DurableNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.GroupFiles;
+import io.leasehold.replication.disk.SnapshotFile;
 import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
@@ -60,6 +61,7 @@ final class LostFilesTest {
             snapshot(client);
         }
         copy(last, early);
+        Path draft = GroupFiles.of(last, 1).resolve(SnapshotFile.DRAFT);
         try (Leasehold client = open(last)) {
             snapshot(client);
             // More than a segment follows the snapshot.
@@ -68,7 +70,10 @@ final class LostFilesTest {
             counter.set(1);
             Await.until(LONG, "the files are still", () -> tryCopy(last, late));
             counter.set(2);
+            // The snapshot of the stop would replace that log, so it has to fail.
+            Files.createDirectories(draft.resolve("obstacle"));
         }
+        MoreFiles.deleteRecursively(draft, RecursiveDeleteOption.ALLOW_INSECURE);
     }
 
     private static Leasehold open(Path directory) {
