@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class Links {
     /// A node that has refused a connection is left alone for so long.
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long MEND_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MEND_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     /// The first try may find a link that has gone idle.
     private static final int HOLD_TRIES = 2;
 
