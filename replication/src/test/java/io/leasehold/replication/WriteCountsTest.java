@@ -47,13 +47,15 @@ final class WriteCountsTest {
     private static final int SYNCS_PER_ENTRY = 3;
     private static final int WRITES_PER_ENTRY_MIN = 8;
     /// The bytes that the members allocate for a long value, over its length.
-    private static final int COPIES_MAX = 19;
+    private static final int COPIES_MAX = 18;
     /// The kinds of threads that a lone write wakes: Ratis's, and then the node's own.
     private static final Set<String> THREADS_OF_A_WRITE = Set.of("LogAppenderDefault-LogAppenderDaemon", "SegmentedRaftLogWorker",
             "LeaderStateImpl", "StateMachineUpdater", "leasehold-member", "leasehold-node-providers");
 
     /// A new group may still pass to the leader that it is meant to have.
     private static final long HAND_OVER_ENTRIES = 4;
+    private static final int HAND_OVER_MESSAGES = 40;
+    private static final int HAND_OVER_SYNCS = 40;
     private static final int TIMERS_MESSAGES_PER_SECOND = 150;
     private static final int TIMERS_SYNCS_PER_SECOND = 60;
     private static final int TIMERS_BYTES_PER_SECOND = 4 << 20;
@@ -127,9 +129,9 @@ final class WriteCountsTest {
     private static void assertEachEntryTakesOneAppendAndOneSync(Counts counts, int steps) {
         double seconds = counts.traffic.seconds();
         assertThat((double) counts.traffic.messages()).as("messages of %s", counts)
-                .isBetween(2.0 * steps, MESSAGES_PER_ENTRY * counts.entries + TIMERS_MESSAGES_PER_SECOND * seconds);
+                .isBetween(2.0 * steps, MESSAGES_PER_ENTRY * counts.entries + HAND_OVER_MESSAGES + TIMERS_MESSAGES_PER_SECOND * seconds);
         assertThat((double) counts.traffic.syncs()).as("syncs of %s", counts)
-                .isBetween(2.0 * steps, SYNCS_PER_ENTRY * counts.entries + TIMERS_SYNCS_PER_SECOND * seconds);
+                .isBetween(2.0 * steps, SYNCS_PER_ENTRY * counts.entries + HAND_OVER_SYNCS + TIMERS_SYNCS_PER_SECOND * seconds);
     }
 
     @Test
@@ -159,12 +161,13 @@ final class WriteCountsTest {
         assertThat(Collections.min(copies)).as("the least of %s", copies).isLessThanOrEqualTo(COPIES_MAX);
     }
 
+    /// A thread takes part if most writes wake it. A lost race sends some acknowledgements through Ratis's pool.
     @Test
     void aLoneWriteWakesOnlyTheseThreads() throws Exception {
         ProcessMeter.Effort effort = meter.effort(() -> write(1, LONE_WRITES, SHORT_VALUE));
         assertThat(effort.waits().get("SegmentedRaftLogWorker")).isGreaterThanOrEqualTo(LONE_WRITES);
         Map<String, Long> woken = Maps.filterEntries(effort.waits(), kind -> !kind.getKey().contains("Compiler") && kind.getValue()
-                > LONE_WRITES / 4.0 + effort.seconds() * (BUSY_TIMERS.contains(kind.getKey()) ? BUSY_WAITS_PER_SECOND : WAITS_PER_SECOND));
+                > LONE_WRITES / 2.0 + effort.seconds() * (BUSY_TIMERS.contains(kind.getKey()) ? BUSY_WAITS_PER_SECOND : WAITS_PER_SECOND));
         assertThat(woken.keySet()).as("the woken ones of %s", effort).isSubsetOf(THREADS_OF_A_WRITE);
     }
 }
