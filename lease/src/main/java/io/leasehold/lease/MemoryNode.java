@@ -120,24 +120,12 @@ public final class MemoryNode implements AutoCloseable {
         return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, replication);
     }
 
-    /// As [#startDurable], for a member whose cluster waits for it. It takes the pages of its memory from the system in the background.
-    /// @hidden
-    @InternalApi
-    public static MemoryNode restartDurable(NodeOptions options, NodeSettings settings, CallProvider replication) {
-        return start(RdmaDevice.open(options.device(), settings.tls()), true, options, settings, replication, true);
-    }
-
     static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, NodeSettings settings,
             @Nullable CallProvider replication) {
-        return start(device, owned, options, settings, replication, false);
-    }
-
-    private static MemoryNode start(RdmaDevice device, boolean owned, NodeOptions options, NodeSettings settings,
-            @Nullable CallProvider replication, boolean isUrgent) {
         // The device may bring the first client before the rest of the node is made.
         CompletableFuture<NodeControl> ready = new CompletableFuture<>();
         NodeFabric.Limits limits = new NodeFabric.Limits(LeaseRegister.ROUND_MAX, ControlConnection.COMPLETIONS_MAX, settings.threads());
-        NodeFabric fabric = NodeFabric.open(device, owned, options, limits, isUrgent, request -> {
+        NodeFabric fabric = NodeFabric.open(device, owned, options, limits, request -> {
             if (!(replication instanceof StreamHandler members && request instanceof StreamRequest stream && members.handle(stream))) {
                 ready.join().onRequest(request);
             }

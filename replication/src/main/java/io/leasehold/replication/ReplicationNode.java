@@ -281,8 +281,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
         limits = new PeerLimits(data.root(), rooms, () -> new LimitsFile.Sizes(footprint.limitBytes(),
                 Budget.OF_PROCESS.storedRoom() + replicaHeapBytes()));
         provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());
-        node = data.identity().hasJoined() ? MemoryNode.restartDurable(options.withPolicy(guard), settings, provider)
-                : MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
+        node = MemoryNode.startDurable(options.withPolicy(guard), settings, provider);
         closers.push(data::close);
         closers.push(provenance::close);
         closers.push(node::close);

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
-import java.util.Optional;
 import java.util.Set;
 
 /// Maps, moves and replaces whole pages.
@@ -52,18 +51,6 @@ public final class SystemPages {
     /// Returns zeroed pages of this process alone, which the caller has to [#move] or [#unmap].
     public static MemorySegment allocate(long bytes) throws IOException {
         return map(0, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS | MAP_POPULATE, -1);
-    }
-
-    /// Returns zeroed pages of this process alone, each of which the system gives at its first write. They end with `arena`. It is empty if
-    /// the system is unknown or refuses, or the program has not allowed native access.
-    @SuppressWarnings("restricted")
-    public static Optional<MemorySegment> reserve(long bytes, Arena arena) {
-        try {
-            return !isKnownSystem() || !SystemPages.class.getModule().isNativeAccessEnabled() ? Optional.empty()
-                    : Optional.of(map(0, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1).reinterpret(arena, SystemPages::unmap));
-        } catch (IOException _) {
-            return Optional.empty();
-        }
     }
 
     static MemorySegment mapForWriting(int descriptor, long bytes) throws IOException {

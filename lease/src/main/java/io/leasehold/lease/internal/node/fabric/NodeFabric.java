@@ -70,8 +70,7 @@ public final class NodeFabric implements AutoCloseable {
     public record Limits(int roundMax, int connectionCompletionsMax, int threads) {
     }
 
-    private NodeFabric(RdmaDevice device, NodeOptions options, Limits limits, ConnectionHandler handler, boolean isUrgent,
-            ArrayDeque<AutoCloseable> opened) {
+    private NodeFabric(RdmaDevice device, NodeOptions options, Limits limits, ConnectionHandler handler, ArrayDeque<AutoCloseable> opened) {
         DeviceRequirements.check(device);
         this.device = device;
         this.opened = opened;
@@ -84,9 +83,7 @@ public final class NodeFabric implements AutoCloseable {
         delegatesMax = Math.min(Math.min(DELEGATES_MAX, options.maxSessions()),
                 completionsMax / limits.connectionCompletionsMax() - connectionsMax);
         Arena arena = Arena.ofShared();
-        // A card pins all pages anyway.
-        memory = (isUrgent && isSoftware() ? LazyMemory.allocate(options.memoryBytes(), arena, options.clock())
-                : Optional.<MemorySegment>empty()).orElseGet(() -> arena.allocate(options.memoryBytes(), PAGE_BYTES));
+        memory = arena.allocate(options.memoryBytes(), PAGE_BYTES);
         backing = choose(options);
         sideLimits = new SideLimits(device, options, backing);
         spareLockedBytes = LockedMemory.spareBytes(device, options, backing);
@@ -96,15 +93,13 @@ public final class NodeFabric implements AutoCloseable {
     /// Opens what a node of `options` needs, and listens; `handler` may be called at once.
     ///
     /// @param owned whether the device is closed with it, also if this fails
-    /// @param isUrgent whether to use [LazyMemory]
-    public static NodeFabric open(RdmaDevice device, boolean owned, NodeOptions options, Limits limits, boolean isUrgent,
-            ConnectionHandler handler) {
+    public static NodeFabric open(RdmaDevice device, boolean owned, NodeOptions options, Limits limits, ConnectionHandler handler) {
         ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
         if (owned) {
             opened.push(device);
         }
         try {
-            return new NodeFabric(device, options, limits, handler, isUrgent, opened);
+            return new NodeFabric(device, options, limits, handler, opened);
         } catch (RuntimeException | Error e) {
             closeAll(opened);
             throw e;

@@ -43,8 +43,7 @@ final class LockedMemoryTest {
     @CsvSource({"-1, 8", "86, 3", "10, 0"})
     void atomicsKeepOnlySpareMemoryRegistered(long limitMebibytes, int pieces) {
         Card card = new Card(limitMebibytes);
-        try (NodeFabric fabric = NodeFabric.open(card, true, OPTIONS, new NodeFabric.Limits(16, 16, 1), false,
-                request -> request.reject(""))) {
+        try (NodeFabric fabric = NodeFabric.open(card, true, OPTIONS, new NodeFabric.Limits(16, 16, 1), request -> request.reject(""))) {
             Atomics atomics = fabric.atomics();
             long before = card.resources().regions();
             for (long offset = 0; offset < OPTIONS.memoryBytes(); offset += MIB) {
