@@ -74,7 +74,11 @@ final class TrainingLoad {
         repeat(8, 1500, i -> {
             Lock lock = client.lock("lock" + i % 16);
             lock.lock();
-            lock.unlock();
+            try {
+                counter.get();
+            } finally {
+                lock.unlock();
+            }
         });
         repeat(1, 20, batch -> {
             keysOf(batch).map(key -> map.async().set(key, VALUE)).toList().forEach(CompletableFuture::join);

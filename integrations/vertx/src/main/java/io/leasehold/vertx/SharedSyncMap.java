@@ -63,7 +63,7 @@ final class SharedSyncMap<K, V> extends AbstractMap<K, V> {
                 return Iterators.transform(map.values().iterator(), entry -> Map.entry(entry.<K>key(), entry.<V>value()));
             }
 
-            /// The map may change during a scan, so a stream must not count on its size.
+            // The map may change during a scan, so a stream must not count on its size.
             @Override
             public Spliterator<Entry<K, V>> spliterator() {
                 return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT);

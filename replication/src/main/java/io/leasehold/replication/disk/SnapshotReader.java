@@ -37,7 +37,7 @@ public final class SnapshotReader implements Supplier<byte[]> {
     ///
     /// @throws UncheckedIOException if there is none, or it is damaged
     @Override
-    @SuppressWarnings("ReferenceEquality") // Only a short record shares the buffer.
+    @SuppressWarnings({"ReferenceEquality", "ByteBufferBackingArray"}) // A short record shares the buffer, and a long one wraps its own.
     public byte[] get() {
         ByteBuffer record = view();
         return record == view ? Arrays.copyOfRange(buffer, view.position(), view.limit()) : record.array();

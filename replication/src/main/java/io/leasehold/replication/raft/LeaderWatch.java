@@ -22,6 +22,8 @@ public final class LeaderWatch {
     LeaderWatch() {
     }
 
+    /// Responds once a leader is known that nobody doubts, or when the request's time is over.
+    ///
     /// @param redirection names the leader that the replica knows now
     public CompletableFuture<Response> await(Request.Successor asked, Supplier<Response> redirection) {
         long waitNanos = TimeUnit.MILLISECONDS.toNanos(Math.clamp(asked.millis(), 0, WAIT_MILLIS_MAX));

@@ -141,6 +141,7 @@ final class ProposalQueue<T> {
     }
 
     /// The taker keeps a timeout while turns follow each other, so that none has to wake it.
+    @SuppressWarnings("WaitNotInLoop") // The caller has the loop.
     private void pause(long lookNanos, Runnable look) throws InterruptedException {
         isAsleep = !isTurnTaken && !hasHadTurn;
         hasHadTurn = false;

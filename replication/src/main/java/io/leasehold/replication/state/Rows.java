@@ -394,7 +394,7 @@ final class Rows {
             return true;
         }
 
-        @SuppressWarnings("ByteBufferBackingArray") // A record's buffer wraps a whole array.
+        @SuppressWarnings({"ByteBufferBackingArray", "ReferenceEquality"}) // A record's buffer wraps a whole array, mostly the same.
         private void split(ByteBuffer record) {
             if (key.array() != record.array()) {
                 key = record.duplicate();

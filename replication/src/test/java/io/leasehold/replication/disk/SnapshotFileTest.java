@@ -58,7 +58,7 @@ final class SnapshotFileTest {
         SnapshotFile.read(file, SnapshotOutline.of(file), in -> runs.forEach(run -> {
             for (int left = run; left >= 0; left--) {
                 assertThat(((SnapshotReader) in).recordsAhead()).isEqualTo(run < 600 ? 0 : left);
-                in.get();
+                assertThat(in.get()).hasSize(left == 0 ? 0 : 5);
             }
         }));
     }

@@ -45,6 +45,8 @@ public final class ProcessMeter implements Closeable {
 
     private final List<Watched> jvms = new ArrayList<>();
 
+    /// What the JVMs have spent on a step.
+    ///
     /// @param seconds for how long the meter has counted
     /// @param allocatedBytes on the Java heap
     /// @param waits how often the threads of each kind have given up their processor. Each hand-off to a sleeping thread is one such wait,
@@ -55,6 +57,8 @@ public final class ProcessMeter implements Closeable {
         }
     }
 
+    /// What the JVMs have synced and sent during a step.
+    ///
     /// @param seconds for how long the meter has counted
     /// @param syncs of files and directories
     /// @param messages the requests and responses between the JVMs
@@ -175,6 +179,7 @@ public final class ProcessMeter implements Closeable {
         final FlightRecorderMXBean recorder;
         long recording;
 
+        @SuppressWarnings("BanJNDI") // The address is that of the local agent of a JVM that the caller has started.
         Watched(long pid) throws IOException, AttachNotSupportedException {
             process = ProcessHandle.of(pid).orElseThrow();
             VirtualMachine machine = VirtualMachine.attach(Long.toString(pid));

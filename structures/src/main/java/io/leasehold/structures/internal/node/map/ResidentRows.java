@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.node.map;
 
 import com.google.common.collect.Lists;
+import com.google.common.util.concurrent.Runnables;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.resident.Declined;
@@ -29,7 +30,7 @@ public final class ResidentRows {
     /// The applier waits while a scan reads so much.
     private static final int SCANNED_BYTES_MAX = 1 << 20;
     private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
-    private static final Runnable NO_ACTION = () -> { };
+    private static final Runnable NO_ACTION = Runnables.doNothing();
 
     private final Supplier<@Nullable ResidentCaller> callers;
     private final String rowCodec;
