@@ -157,10 +157,12 @@ final class RaftRpcHandler {
         }
         int count = request.getEntriesCount();
         Span span = new Span(request.getLeaderTerm(), count == 0 ? -1 : request.getEntries(0).getIndex(), count);
-        if (count > 0 && span.equals(appended) && !appending.isDone()) {
-            return appending;
+        if (!appending.isDone()) {
+            if (count > 0 && span.equals(appended)) {
+                return appending;
+            }
+            awaitAppends();
         }
-        awaitAppends();
         if (replica.isStopped()) {
             // Ratis tells the replica of a failed write before it fails the append, and keeps the entries.
             throw new IOException("this replica of group " + group + " has stopped");

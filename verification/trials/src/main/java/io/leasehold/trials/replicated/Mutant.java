@@ -43,8 +43,8 @@ public enum Mutant {
             case NONE -> Jvm.CLASS_PATH;
             case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.LeaderLease.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);
             case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.GroupStateMachine.run", "instead", Change.SKIPPED), directory);
-            case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.RatisSettings.setLog", "setAppendEntriesComposeEnabled",
-                    (code, call) -> code.pop().iconst_0().with(call)), directory);
+            case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.RaftRpcHandler.append", "isDone", Change.SKIPPED_AS_TRUE),
+                    directory);
             case NO_LOCK_TERM -> plant(PlantedFault.in(MODULE + "raft.LockExpiry.due", "waitNanos", Change.SKIPPED), directory);
             case NO_NEW_TOKEN -> plant(PlantedFault.in(MODULE + "state.LockTable.nextToken", "max", Change.SKIPPED_AS_TRUE), directory);
             case NO_LOG_SYNC -> plant(PlantedFault.in("org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel.flush", "force",
