@@ -1,5 +1,6 @@
 package io.leasehold.trials.replicated;
 
+import com.google.common.collect.Lists;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.Resources;
 import io.leasehold.testkit.simulation.PlantedFault;
@@ -9,6 +10,7 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassTransform;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -44,7 +46,7 @@ public enum Mutant {
             case NO_WAIT -> plant(PlantedFault.in(MODULE + "raft.LeaderLease.pass", "hasWaited", Change.SKIPPED_AS_TRUE), directory);
             case NO_DEDUPLICATION -> plant(PlantedFault.in(MODULE + "state.GroupStateMachine.run", "instead", Change.SKIPPED), directory);
             case NO_COMPOSED_APPENDS -> plant(PlantedFault.in(MODULE + "raft.RaftRpcHandler.append", "isDone", Change.SKIPPED_AS_TRUE),
-                    directory);
+                    directory, PlantedFault.in(MODULE + "raft.RaftRpcHandler.confirm", "verify", Change.SKIPPED));
             case NO_LOCK_TERM -> plant(PlantedFault.in(MODULE + "raft.LockExpiry.due", "waitNanos", Change.SKIPPED), directory);
             case NO_NEW_TOKEN -> plant(PlantedFault.in(MODULE + "state.LockTable.nextToken", "max", Change.SKIPPED_AS_TRUE), directory);
             case NO_LOG_SYNC -> plant(PlantedFault.in("org.apache.ratis.server.raftlog.segmented.BufferedWriteChannel.flush", "force",
@@ -53,13 +55,17 @@ public enum Mutant {
         };
     }
 
-    private static String plant(PlantedFault fault, Path directory) throws IOException {
+    /// @param others further faults of the same class, where a second safeguard would catch the first fault
+    private static String plant(PlantedFault fault, Path directory, PlantedFault... others) throws IOException {
         String resource = fault.type().replace('.', '/') + ".class";
         // The testkit is published, and keeps this method to itself.
-        Object change = ReflectionSupport.invokeMethod(ReflectionSupport.findMethod(PlantedFault.class, "transform").orElseThrow(), fault);
+        Method transform = ReflectionSupport.findMethod(PlantedFault.class, "transform").orElseThrow();
         ClassFile classFile = ClassFile.of(ClassFile.DebugElementsOption.DROP_DEBUG);
-        byte[] faulty = classFile.transformClass(classFile.parse(Resources.toByteArray(Resources.getResource(resource))),
-                (ClassTransform) Objects.requireNonNull(change));
+        byte[] faulty = Resources.toByteArray(Resources.getResource(resource));
+        for (PlantedFault each : Lists.asList(fault, others)) {
+            faulty = classFile.transformClass(classFile.parse(faulty),
+                    (ClassTransform) Objects.requireNonNull(ReflectionSupport.invokeMethod(transform, each)));
+        }
         MoreFiles.createParentDirectories(directory.resolve(resource));
         Files.write(directory.resolve(resource), faulty);
         return directory + File.pathSeparator + Jvm.CLASS_PATH;
