@@ -29,6 +29,7 @@ import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
+import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -215,7 +216,16 @@ final class SecuredClusterTest {
             var map = shop.map("shop/a", Codec.LONG, Codec.UTF_8).replicas(3).open();
             assertThatThrownBy(() -> LongStream.range(0, 17).forEach(key -> map.put(key, value))).isInstanceOf(CapacityException.class);
             assertThat(map.size()).isBetween(10, 16);
-            assertThatThrownBy(shop.counter("shop/b").replicas(3)::open).isInstanceOf(CapacityException.class);
+            // The catalogue's leader may be a follower of the map, and keeps a count for 100 ms.
+            Await.until(TestCluster.LONG, "the quota refuses a new structure", () -> {
+                try {
+                    shop.counter("shop/b").replicas(3).open().close();
+                } catch (CapacityException _) {
+                    return true;
+                }
+                ops.destroy("shop/b");
+                return false;
+            });
             ops.map("other", Codec.LONG, Codec.UTF_8).replicas(3).open().put(1L, value);
             map.remove(0L);
             map.put(99L, value);
