@@ -11,7 +11,8 @@ import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
 import io.leasehold.structures.internal.client.map.view.StoredEntries;
 import io.leasehold.structures.internal.protocol.map.Counts;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import io.leasehold.structures.internal.value.Expected;
 import io.leasehold.structures.internal.value.Stored;
@@ -167,7 +168,7 @@ public final class RemoteCache<K, V> implements RemoteStructure {
     /// @hidden
     @InternalApi
     public static boolean takes(int keyBytes, int valueBytes) {
-        return ManagedProtocol.areLengths(keyBytes, valueBytes);
+        return ManagedEntryLengths.areLengths(keyBytes, valueBytes);
     }
 
     /// As [RemoteHashMap#scan], but each time to live leaves expiry after access out of account.
@@ -224,7 +225,7 @@ public final class RemoteCache<K, V> implements RemoteStructure {
     public boolean replaceKeepingExpiry(K key, V expected, V value) {
         Codec<V> values = store().codecs().values();
         Expected same = Expected.exactly(Stored.encode(values, expected));
-        return store().run("replace", key, Change.replace(values, same, value, ManagedProtocol.KEEP_LIFE)).hasChanged();
+        return store().run("replace", key, Change.replace(values, same, value, ManagedCallCodes.KEEP_LIFE)).hasChanged();
     }
 
     /// Removes the entry of `key`, and returns whether there was one.

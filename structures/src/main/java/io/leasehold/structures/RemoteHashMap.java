@@ -23,7 +23,7 @@ import io.leasehold.structures.internal.client.map.view.ValuesView;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.foreign.MemorySegment;
@@ -217,7 +217,7 @@ public final class RemoteHashMap<K, V> implements ConcurrentMap<K, V>, RemoteStr
     /// As [#replace(Object, Object)], but the entry expires when it would have. It never creates an entry, which would have no life to
     /// keep. It fails as [#remainingTimeToLive] does, and without replicas it takes values of up to 16 MiB.
     public @Nullable V replaceKeepingTimeToLive(K key, V value) {
-        Change<V> change = Change.replace(values, value(value), ManagedProtocol.KEEP_LIFE);
+        Change<V> change = Change.replace(values, value(value), ManagedCallCodes.KEEP_LIFE);
         store.get().replaceKeepingLife(key(key), change);
         return change.previous();
     }

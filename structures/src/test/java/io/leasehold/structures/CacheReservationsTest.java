@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.leasehold.lease.LeaseException;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.RemoteCache.Reservation;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.testkit.Await;
 import java.time.Duration;
 import java.util.List;
@@ -63,7 +63,7 @@ final class CacheReservationsTest {
         var slow = cache.reserve(1);
         int neighbour = IntStream.iterate(2, key -> key + 1).filter(key -> cache.partitionOf(key) == cache.partitionOf(1)).findFirst()
                 .orElseThrow();
-        cache.put(-1, "timer", Duration.ofNanos(ManagedProtocol.CLAIM_NANOS).plusMillis(500));
+        cache.put(-1, "timer", Duration.ofNanos(ManagedCallCodes.CLAIM_NANOS).plusMillis(500));
         Await.until(TestCluster.LONG, "a claim would have lapsed", () -> cache.get(-1) == null);
         cache.reserve(neighbour).close();
 

@@ -88,7 +88,7 @@ public final class Groups implements AutoCloseable {
 
     /// Finds the groups that the directory has; [#start] must follow.
     public Groups(DataDirectory data, Peers peers, GroupContext node) {
-        RatisLog.install();
+        RatisWarnings.install();
         this.data = data;
         this.peers = peers;
         this.node = node;

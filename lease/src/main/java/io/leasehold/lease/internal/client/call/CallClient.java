@@ -75,7 +75,7 @@ final class CallClient {
     private final Yielding yielding = new Yielding();
     private final NoInline.Step<BlockingCall, RuntimeException> follow = this::follow;
     private final NoInline.Step<BlockingCall, RuntimeException> leadFor = this::leadFor;
-    private volatile @Nullable CallsInFlight line;
+    private volatile @Nullable CallMultiplexer line;
     private volatile boolean isFar;
     private volatile long sentNanos;
     private volatile boolean hasPinged;
@@ -146,7 +146,7 @@ final class CallClient {
     void start(ClientCall call, long timeoutNanos, long lingerNanos) {
         enqueue(call, timeoutNanos);
         if (hasLeader.compareAndSet(false, true)) {
-            CallsInFlight now = line;
+            CallMultiplexer now = line;
             if (now != null && isUsable(now)) {
                 begin(now, call.startNanos);
                 for (long leftNanos = lingerNanos; leftNanos > 0 && !call.hasEnded() && isUsable(now);) {
@@ -176,7 +176,7 @@ final class CallClient {
 
     private List<ClientCall> calls() {
         List<ClientCall> all = new ArrayList<>(queued);
-        CallsInFlight now = line;
+        CallMultiplexer now = line;
         if (now != null) {
             now.addTo(all);
         }
@@ -191,7 +191,7 @@ final class CallClient {
 
     /// Has the node drop a call that has ended while it was in flight.
     void withdraw(ClientCall call) {
-        CallsInFlight now = line;
+        CallMultiplexer now = line;
         if (now != null) {
             now.withdraw(call);
         }
@@ -277,7 +277,7 @@ final class CallClient {
 
     /// Sends the queued calls, unless woken callers are about to add more. The last of those callers sends then, or else the leader.
     private void sendSoon(long nowNanos) {
-        CallsInFlight now = line;
+        CallMultiplexer now = line;
         if (now != null && (returning.get() == 0 || nowNanos - sentNanos > GATHER_NANOS) && state.isOpen()) {
             sentNanos = nowNanos;
             now.send();
@@ -306,13 +306,13 @@ final class CallClient {
         return call.isDone();
     }
 
-    private boolean isUsable(CallsInFlight now) {
+    private boolean isUsable(CallMultiplexer now) {
         return now.failure() == null && state.isOpen();
     }
 
     /// Leads until the call is done or out of time, or the pipe has to be replaced. Returns whether the call is done.
     private boolean leadFor(BlockingCall own) {
-        CallsInFlight now = line;
+        CallMultiplexer now = line;
         own.leave();
         if (now != null && isUsable(now)) {
             long startNanos = clock.getAsLong();
@@ -341,7 +341,7 @@ final class CallClient {
     }
 
     /// Receives for as long as polling pays, and returns whether what has come is `enough`, or the pipe has failed.
-    private boolean poll(CallsInFlight now, BlockingCall own, Predicate<BlockingCall> enough) {
+    private boolean poll(CallMultiplexer now, BlockingCall own, Predicate<BlockingCall> enough) {
         int waiters = now.count() + returning.get();
         Predicate<BlockingCall> poll = call -> (now.tryReceive() && enough.test(call)) || now.failure() != null;
         return !own.isDone() && !now.pipe.needsRoom()
@@ -349,7 +349,7 @@ final class CallClient {
     }
 
     /// Takes the first steps of a leader, none of which waits.
-    private void begin(CallsInFlight now, long nowNanos) {
+    private void begin(CallMultiplexer now, long nowNanos) {
         if (nowNanos - heardNanos > PAUSE_NANOS && !needsLeader(now)) {
             try {
                 now.pipe.checkPeer();
@@ -381,7 +381,7 @@ final class CallClient {
     }
 
     /// Sends, sleeps until the pipe may be ready, and receives. Returns the time afterwards.
-    private long exchange(CallsInFlight now, long nanosMax) {
+    private long exchange(CallMultiplexer now, long nanosMax) {
         boolean wasBlocked = now.pipe.needsRoom();
         boolean hasSent = now.send();
         if (hasSent && wasBlocked) {
@@ -421,7 +421,7 @@ final class CallClient {
     /// Passes the lead to a caller, or gives it up if there is nothing to do. Returns false if a worker has to take it.
     private boolean tryHandOver() {
         do {
-            CallsInFlight now = line;
+            CallMultiplexer now = line;
             if (now != null && isUsable(now) && promote(now)) {
                 return true;
             }
@@ -433,7 +433,7 @@ final class CallClient {
         return true;
     }
 
-    private boolean promote(CallsInFlight now) {
+    private boolean promote(CallMultiplexer now) {
         if (now.promote()) {
             return true;
         }
@@ -442,17 +442,17 @@ final class CallClient {
     }
 
     private boolean hasWork() {
-        CallsInFlight now = line;
+        CallMultiplexer now = line;
         return !queued.isEmpty() || (now != null && (needsLeader(now) || !isUsable(now)));
     }
 
-    private boolean needsLeader(CallsInFlight now) {
+    private boolean needsLeader(CallMultiplexer now) {
         return now.hasCalls() && (!isQuick || now.isAwaited());
     }
 
     private void work() {
         do {
-            CallsInFlight now = line;
+            CallMultiplexer now = line;
             if (now == null) {
                 connect();
             } else if (!isUsable(now)) {
@@ -469,7 +469,7 @@ final class CallClient {
     private void connect() {
         try {
             state.requireOpen("call");
-            line = new CallsInFlight(connector.call(), queued, this::countEnd, arrays);
+            line = new CallMultiplexer(connector.call(), queued, this::countEnd, arrays);
         } catch (Exception | Error e) {
             // A caller that retries at once adds to the queue, and its call deserves an attempt of its own.
             for (int left = queued.size(); left > 0; left--) {
@@ -479,7 +479,7 @@ final class CallClient {
         }
     }
 
-    private void disconnect(CallsInFlight now) {
+    private void disconnect(CallMultiplexer now) {
         Throwable failure = now.failure();
         if (failure != null) {
             LOG.log(failure instanceof RdmaException || failure instanceof IOException ? Level.DEBUG : Level.WARNING,
@@ -497,7 +497,7 @@ final class CallClient {
     /// Fails all calls and disconnects, without waiting. The session's state must say that it has ended.
     void close() {
         timeouts.close();
-        CallsInFlight now = line;
+        CallMultiplexer now = line;
         if (hasLeader.compareAndSet(false, true)) {
             handOver();
         } else if (now != null) {

@@ -1,9 +1,9 @@
 package io.leasehold.structures.internal.client.earlier;
 
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.ABSENT;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.GIVE_UP;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.GRANTED;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.RETIME;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.ABSENT;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.GIVE_UP;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.GRANTED;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.RETIME;
 
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.client.map.called.CallTime;

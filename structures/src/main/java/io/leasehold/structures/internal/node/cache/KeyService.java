@@ -5,7 +5,8 @@ import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.structures.internal.format.map.BlockBuffer;
 import io.leasehold.structures.internal.node.map.ResidentMap;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 record KeyService(ResidentMap map, ManagedMap managed) {
     /// @param entry whose value the caller gets
     private record Result(byte outcome, long number, @Nullable BlockBuffer entry) {
-        static final Result ABSENT = new Result(ManagedProtocol.ABSENT, 0, null);
-        static final Result PRESENT = new Result(ManagedProtocol.PRESENT, 0, null);
+        static final Result ABSENT = new Result(ManagedCallCodes.ABSENT, 0, null);
+        static final Result PRESENT = new Result(ManagedCallCodes.PRESENT, 0, null);
 
         void write(GrowingBuffer results, boolean withLength) {
             int valueBytes = entry == null ? 0 : entry.valueBytes();
@@ -35,7 +36,7 @@ record KeyService(ResidentMap map, ManagedMap managed) {
 
     void readOrClaim(ByteBuffer request, GrowingBuffer results) {
         int keyBytes = StructureCalls.skipBytes(request);
-        if (!ManagedProtocol.areLengths(keyBytes, 0)) {
+        if (!ManagedEntryLengths.areLengths(keyBytes, 0)) {
             throw new Declined("the key is too long");
         }
         map.key(StructureCalls.arrayOf(request), request.position() - keyBytes, keyBytes);
@@ -51,7 +52,7 @@ record KeyService(ResidentMap map, ManagedMap managed) {
             do {
                 managed.pause();
                 run(request.get(), request.getLong(), request.getLong(), request).write(results, true);
-            } while (request.hasRemaining() && results.bytes().position() - start < ManagedProtocol.BATCH_BYTES);
+            } while (request.hasRemaining() && results.bytes().position() - start < ManagedCallCodes.BATCH_BYTES);
         } catch (Declined | BufferUnderflowException e) {
             if (results.bytes().position() == start) {
                 throw e;
@@ -63,7 +64,7 @@ record KeyService(ResidentMap map, ManagedMap managed) {
         int keyBytes = StructureCalls.skipBytes(request);
         int keyAt = request.position() - keyBytes;
         int valueBytes = StructureCalls.skipBytes(request);
-        if (code < ManagedProtocol.RETIME || code > ManagedProtocol.DOOM || !ManagedProtocol.areLengths(keyBytes, valueBytes)) {
+        if (code < ManagedCallCodes.RETIME || code > ManagedCallCodes.DOOM || !ManagedEntryLengths.areLengths(keyBytes, valueBytes)) {
             throw new Declined("an operation must be of a known kind, and must have a short entry");
         }
         byte[] source = StructureCalls.arrayOf(request);
@@ -71,24 +72,24 @@ record KeyService(ResidentMap map, ManagedMap managed) {
         managed.evictVictims();
         setKey.run();
         return switch (code) {
-            case ManagedProtocol.RETIME -> managed.retime(number) ? Result.PRESENT : Result.ABSENT;
-            case ManagedProtocol.CLAIM -> claim(number);
-            case ManagedProtocol.REFRESH -> refresh(number);
-            case ManagedProtocol.DOOM -> managed.doom(number) ? Result.PRESENT : Result.ABSENT;
+            case ManagedCallCodes.RETIME -> managed.retime(number) ? Result.PRESENT : Result.ABSENT;
+            case ManagedCallCodes.CLAIM -> claim(number);
+            case ManagedCallCodes.REFRESH -> refresh(number);
+            case ManagedCallCodes.DOOM -> managed.doom(number) ? Result.PRESENT : Result.ABSENT;
             default -> {
                 if (number == 0 || managed.claims.token(map.hash()) != number) {
                     yield Result.ABSENT;
                 }
                 switch (code) {
-                    case ManagedProtocol.RENEW -> managed.claims.renew(map.hash(), number);
-                    case ManagedProtocol.FILL -> {
+                    case ManagedCallCodes.RENEW -> managed.claims.renew(map.hash(), number);
+                    case ManagedCallCodes.FILL -> {
                         map.value(source, request.position() - valueBytes, valueBytes, 0);
                         fill(setKey, lifeNanos);
                     }
-                    case ManagedProtocol.FIND_NOTHING -> findNothing(number);
+                    case ManagedCallCodes.FIND_NOTHING -> findNothing(number);
                     default -> managed.claims.end(map.hash());
                 }
-                yield new Result(ManagedProtocol.GRANTED, number, null);
+                yield new Result(ManagedCallCodes.GRANTED, number, null);
             }
         };
     }
@@ -99,7 +100,7 @@ record KeyService(ResidentMap map, ManagedMap managed) {
 
     private Result claim(long awaited) {
         BlockBuffer stored = managed.find(true);
-        return isLive(stored) ? new Result(ManagedProtocol.PRESENT, 0, stored)
+        return isLive(stored) ? new Result(ManagedCallCodes.PRESENT, 0, stored)
                 : managed.claims.wasFruitless(awaited) ? Result.ABSENT : grant();
     }
 
@@ -108,13 +109,13 @@ record KeyService(ResidentMap map, ManagedMap managed) {
             return Result.ABSENT;
         }
         long leftNanos = ageNanos - managed.ageNanos();
-        return leftNanos > 0 ? new Result(ManagedProtocol.PRESENT, leftNanos, null) : grant();
+        return leftNanos > 0 ? new Result(ManagedCallCodes.PRESENT, leftNanos, null) : grant();
     }
 
     private Result grant() {
         boolean isGranted = managed.claims.tryClaim(map.hash());
         managed.loads += isGranted ? 1 : 0;
-        return new Result(isGranted ? ManagedProtocol.GRANTED : ManagedProtocol.BUSY, managed.claims.token(map.hash()), null);
+        return new Result(isGranted ? ManagedCallCodes.GRANTED : ManagedCallCodes.BUSY, managed.claims.token(map.hash()), null);
     }
 
     /// No write has come since the claim, so whatever the key has has expired, or is being refreshed.

@@ -3,7 +3,7 @@ package io.leasehold.structures.internal.node.cache;
 import io.leasehold.lease.internal.ledger.Charge;
 import io.leasehold.lease.internal.ledger.Payer;
 import io.leasehold.lease.internal.ledger.Purpose;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.SequencedMap;
@@ -68,7 +68,7 @@ final class LoadClaims {
     }
 
     void renew(long hash, long token) {
-        claims.putLast(hash, new Claim(token, clock.getAsLong() + ManagedProtocol.CLAIM_NANOS));
+        claims.putLast(hash, new Claim(token, clock.getAsLong() + ManagedCallCodes.CLAIM_NANOS));
     }
 
     void end(long hash) {

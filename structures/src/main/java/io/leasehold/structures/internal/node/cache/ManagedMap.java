@@ -14,7 +14,7 @@ import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.Expired;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import java.util.Objects;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -167,7 +167,7 @@ public final class ManagedMap {
         return entry == null ? stored.expiry() : entry.expiry;
     }
 
-    /// See [ManagedProtocol#DOOM]. It returns whether the key has an entry.
+    /// See [ManagedCallCodes#DOOM]. It returns whether the key has an entry.
     boolean doom(long nanos) {
         Eviction.Tracked entry = tracked(map.hash());
         claims.end(map.hash());
@@ -265,7 +265,7 @@ public final class ManagedMap {
         // Most writes to a map with events need no time.
         long nowNanos = eviction != null || lifeNanos != 0 ? memory.nanos() : 0;
         // Only a cache has records of its entries.
-        long deadline = lifeNanos == ManagedProtocol.KEEP_LIFE && eviction == null && stored != null && isLive ? stored.expiry()
+        long deadline = lifeNanos == ManagedCallCodes.KEEP_LIFE && eviction == null && stored != null && isLive ? stored.expiry()
                 : deadlineOf(lifeNanos, nowNanos);
         long expiry = lifetimes.expiryOf(deadline, nowNanos);
         if (expiry != 0) {
@@ -298,7 +298,7 @@ public final class ManagedMap {
     }
 
     private long deadlineOf(long lifeNanos, long nowNanos) {
-        if (lifeNanos == ManagedProtocol.KEEP_LIFE) {
+        if (lifeNanos == ManagedCallCodes.KEEP_LIFE) {
             Eviction.Tracked entry = tracked(map.hash());
             return entry == null ? 0 : entry.deadline;
         }

@@ -6,14 +6,15 @@ import io.leasehold.lease.internal.resident.GrowingBuffer;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.node.Service;
 import io.leasehold.structures.internal.node.map.ResidentMap;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.protocol.map.Position;
+import io.leasehold.structures.internal.protocol.map.TraitsCodec;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Serves [ManagedProtocol], and passes the operations of any map on to `entries`. One thread at a time uses it.
+/// Serves [ManagedCallCodes], and passes the operations of any map on to `entries`. One thread at a time uses it.
 public record ManagedService(ResidentMap map, ManagedMap managed, Service entries, KeyService keys) implements Service {
     public ManagedService(ResidentMap map, ManagedMap managed, Service entries) {
         this(map, managed, entries, new KeyService(map, managed));
@@ -22,30 +23,31 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
     @Override
     public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
         byte code = operations.get();
-        if (code >= ManagedProtocol.END_LOADS && code != ManagedProtocol.LIVES && !mayWrite) {
+        if (code >= ManagedCallCodes.END_LOADS && code != ManagedCallCodes.LIVES && !mayWrite) {
             throw new Declined("a query must not write");
         }
         try {
             switch (code) {
                 case 0, 1, MapProtocol.BATCH, MapProtocol.SCAN, MapProtocol.SIZE, MapProtocol.JANITOR, MapProtocol.CLEAR,
                         MapProtocol.LIFE -> entries.serve(operations.position(operations.position() - 1), mayWrite, results);
-                case ManagedProtocol.EVENTS -> {
+                case ManagedCallCodes.EVENTS -> {
                     byte[] page = managed.events.read(new Position(operations.getLong(), operations.getLong()), operations.get() != 0)
                             .encode();
                     results.room(page.length).put(page);
                 }
-                case ManagedProtocol.OBSTACLE -> Optional.ofNullable(managed.obstacle()).ifPresent(found -> results.room(1 + 2 * Long.BYTES)
+                case ManagedCallCodes.OBSTACLE -> Optional.ofNullable(managed.obstacle()).ifPresent(found -> results
+                        .room(1 + 2 * Long.BYTES)
                         .put((byte) (found.lacksMemory() ? 1 : 0)).putLong(found.hash()).putLong(found.fullSubtable()));
-                case ManagedProtocol.COUNTS -> managed.counts().write(results);
-                case ManagedProtocol.READS -> {
+                case ManagedCallCodes.COUNTS -> managed.counts().write(results);
+                case ManagedCallCodes.READS -> {
                     noteReads(operations.getInt(), operations.getInt(), operations);
                     results.room(Long.BYTES).putLong(managed.traits().afterAccessNanos());
                 }
-                case ManagedProtocol.END_LOADS -> managed.claims.endAll();
-                case ManagedProtocol.ON_KEYS -> keys.serveAll(operations, results);
-                case ManagedProtocol.CONFIGURE -> configure(ManagedProtocol.getTraits(operations), results);
-                case ManagedProtocol.LIVES -> tellLives(operations, results);
-                case ManagedProtocol.READ_OR_CLAIM -> keys.readOrClaim(operations, results);
+                case ManagedCallCodes.END_LOADS -> managed.claims.endAll();
+                case ManagedCallCodes.ON_KEYS -> keys.serveAll(operations, results);
+                case ManagedCallCodes.CONFIGURE -> configure(TraitsCodec.getTraits(operations), results);
+                case ManagedCallCodes.LIVES -> tellLives(operations, results);
+                case ManagedCallCodes.READ_OR_CLAIM -> keys.readOrClaim(operations, results);
                 default -> keys.serveOne(code, operations, results);
             }
         } finally {
@@ -55,7 +57,7 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
 
     @Override
     public CompletableFuture<byte[]> park(ByteBuffer operations, long waitNanos) {
-        if (operations.get() != ManagedProtocol.EVENTS) {
+        if (operations.get() != ManagedCallCodes.EVENTS) {
             throw new Declined("only a read of events waits");
         }
         return managed.events.park(new Position(operations.getLong(), operations.getLong()), operations.get() != 0, waitNanos);
@@ -64,7 +66,7 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
     private void noteReads(int hits, int misses, ByteBuffer hashes) {
         managed.hits += Math.max(0, hits);
         managed.misses += Math.max(0, misses);
-        for (int i = 0; i < ManagedProtocol.HITS_MAX && hashes.remaining() >= Long.BYTES; i++) {
+        for (int i = 0; i < ManagedCallCodes.HITS_MAX && hashes.remaining() >= Long.BYTES; i++) {
             managed.use(hashes.getLong());
         }
     }
@@ -75,7 +77,7 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
             throw new Declined("only a cache has settings, and it needs one bound");
         }
         boolean isAboveBound = managed.configure(traits);
-        ManagedProtocol.putTraits(results.room(1 + ManagedProtocol.TRAITS_BYTES).put((byte) (isAboveBound ? 1 : 0)), managed.traits());
+        TraitsCodec.putTraits(results.room(1 + TraitsCodec.TRAITS_BYTES).put((byte) (isAboveBound ? 1 : 0)), managed.traits());
     }
 
     private void tellLives(ByteBuffer hashes, GrowingBuffer results) {

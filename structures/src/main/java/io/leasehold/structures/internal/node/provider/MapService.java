@@ -18,7 +18,8 @@ import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
 import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Expired;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import io.leasehold.structures.internal.protocol.map.ScanPage;
 import java.nio.ByteBuffer;
@@ -273,7 +274,7 @@ public final class MapService implements Service {
     }
 
     private boolean isLongEntry() {
-        return managed != null ? ManagedProtocol.areLengths(operation.keyBytes, operation.valueBytes)
+        return managed != null ? ManagedEntryLengths.areLengths(operation.keyBytes, operation.valueBytes)
                 : isBatch && operation.keyBytes <= KeyValueBlock.KEY_BYTES_MAX && operation.valueBytes <= StructureCalls.VALUE_BYTES_MAX;
     }
 
@@ -308,7 +309,7 @@ public final class MapService implements Service {
         operation.next();
         ChangeKind kind = operation.kind;
         setKey();
-        boolean keepsLife = kind.hasValue() && operation.lifeNanos() == ManagedProtocol.KEEP_LIFE;
+        boolean keepsLife = kind.hasValue() && operation.lifeNanos() == ManagedCallCodes.KEEP_LIFE;
         if (kind.hasValue()) {
             long lifeNanos = keepsLife ? 0 : operation.lifeNanos();
             setValue(lifeNanos == 0 ? 0 : now() + lifeNanos == 0 ? 1 : now() + lifeNanos);

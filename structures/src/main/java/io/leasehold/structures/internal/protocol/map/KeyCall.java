@@ -1,6 +1,6 @@
 package io.leasehold.structures.internal.protocol.map;
 
-/// Describes one call of [ManagedProtocol] on a key.
+/// Describes one call of [ManagedCallCodes] on a key.
 ///
 /// @param number a claim's token or a time in nanoseconds, depending on `code`; the protocol's constant for each code says which
 /// @param lifeNanos of a value; 0 for the cache's own
@@ -17,6 +17,6 @@ public record KeyCall(byte code, long number, long lifeNanos, byte[] key, byte[]
     }
 
     public boolean mayChangeEntry() {
-        return code == ManagedProtocol.FILL || code == ManagedProtocol.FIND_NOTHING;
+        return code == ManagedCallCodes.FILL || code == ManagedCallCodes.FIND_NOTHING;
     }
 }

@@ -29,7 +29,7 @@ import java.util.List;
 /// ```
 /// clear      = -5:u8 position:u32          results = next:u32 removed:u32
 /// ```
-/// It also tells how long an entry still lives, which is 0 for ever and -1 without one, and takes [ManagedProtocol#KEEP_LIFE] in any map.
+/// It also tells how long an entry still lives, which is 0 for ever and -1 without one, and takes [ManagedCallCodes#KEEP_LIFE] in any map.
 ///
 /// ```
 /// life       = -6:u8 time key:bytes        results = time nanos:i64

@@ -1,21 +1,22 @@
 package io.leasehold.structures.internal.client.map.called;
 
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.BATCH_BYTES;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.BATCH_KEYS;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.KEY_CALL_BYTES;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.ON_KEYS;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.BATCH_BYTES;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.BATCH_KEYS;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.KEY_CALL_BYTES;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.ON_KEYS;
 
 import com.google.common.collect.Iterables;
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// Encodes the calls of [ManagedProtocol] on single keys. `KeyService` is the other end.
+/// Encodes the calls of [ManagedCallCodes] on single keys. `KeyService` is the other end.
 public final class KeyCalls {
     private KeyCalls() {
     }
@@ -45,7 +46,7 @@ public final class KeyCalls {
     }
 
     public static ByteBuffer readOrClaim(byte[] key) {
-        return CallLink.newRequest(true, 1 + Integer.BYTES + key.length).put(ManagedProtocol.READ_OR_CLAIM).putInt(key.length).put(key);
+        return CallLink.newRequest(true, 1 + Integer.BYTES + key.length).put(ManagedCallCodes.READ_OR_CLAIM).putInt(key.length).put(key);
     }
 
     /// Reads the results of [#readOrClaim] or [#onKey].
@@ -56,7 +57,7 @@ public final class KeyCalls {
     }
 
     public static ByteBuffer onKey(byte code, long number, byte[] key, byte[] value) {
-        ManagedProtocol.requireLengths(key.length, value.length);
+        ManagedEntryLengths.requireLengths(key.length, value.length);
         return CallLink.newRequest(true, 1 + Long.BYTES + 2 * Integer.BYTES + key.length + value.length).put(code).putLong(number)
                 .putInt(key.length).put(key).putInt(value.length).put(value);
     }

@@ -12,7 +12,7 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Action;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.protocol.map.MapProtocol;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -146,7 +146,7 @@ final class MapCall<K, V> {
     static boolean mayCall(MapContext<?, ?> context, MapDialect<?, ?> dialect, ChangeKind kind, int keyBytes, int valueBytes,
             long expectedBytes) {
         if (context.root().traits().isManaged()) {
-            ManagedProtocol.requireLengths(keyBytes, valueBytes);
+            ManagedEntryLengths.requireLengths(keyBytes, valueBytes);
             return expectedBytes <= MapTraits.ENTRY_BYTES_MAX;
         }
         return dialect.carries(kind, keyBytes, valueBytes, expectedBytes);

@@ -7,7 +7,7 @@ import io.leasehold.structures.internal.client.async.HandleTimer;
 import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.client.handle.EngineRunner;
 import io.leasehold.structures.internal.format.map.MapTraits;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import java.util.Arrays;
 import java.util.OptionalLong;
 import java.util.concurrent.Future;
@@ -70,7 +70,7 @@ final class HitReporter<K, V> {
     }
 
     private synchronized boolean tryAdd(boolean isHit, long hash) {
-        if (isHit && hits >= ManagedProtocol.HITS_MAX && idle.get() > 0 && failures == 0) {
+        if (isHit && hits >= ManagedCallCodes.HITS_MAX && idle.get() > 0 && failures == 0) {
             return false;
         }
         if (isHit) {
@@ -88,7 +88,7 @@ final class HitReporter<K, V> {
     }
 
     private void addHit(long hash) {
-        if (sampled < ManagedProtocol.HITS_MAX) {
+        if (sampled < ManagedCallCodes.HITS_MAX) {
             hashes = Longs.ensureCapacity(hashes, sampled + 1, sampled);
             hashes[sampled++] = hash;
         }

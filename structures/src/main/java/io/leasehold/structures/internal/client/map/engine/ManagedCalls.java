@@ -1,27 +1,28 @@
 package io.leasehold.structures.internal.client.map.engine;
 
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.CONFIGURE;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.COUNTS;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.END_LOADS;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.EVENTS;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.LIVES;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.OBSTACLE;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.READS;
-import static io.leasehold.structures.internal.protocol.map.ManagedProtocol.TRAITS_BYTES;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.CONFIGURE;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.COUNTS;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.END_LOADS;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.EVENTS;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.LIVES;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.OBSTACLE;
+import static io.leasehold.structures.internal.protocol.map.ManagedCallCodes.READS;
+import static io.leasehold.structures.internal.protocol.map.TraitsCodec.TRAITS_BYTES;
 
 import io.leasehold.structures.internal.client.handle.CallLink;
 import io.leasehold.structures.internal.format.map.MapTraits;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.EventPage;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.protocol.map.Position;
+import io.leasehold.structures.internal.protocol.map.TraitsCodec;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the calls of [ManagedProtocol] on one attachment. `ManagedService` is the other end.
+/// Makes the calls of [ManagedCallCodes] on one attachment. `ManagedService` is the other end.
 public record ManagedCalls(CallLink link, String name) {
     public EventPage events(Position after, boolean withValues) {
         ByteBuffer request = CallLink.newRequest(false, 2 + 2 * Long.BYTES).put(EVENTS).putLong(after.log()).putLong(after.sequence())
@@ -60,7 +61,7 @@ public record ManagedCalls(CallLink link, String name) {
     }
 
     public static ByteBuffer configure(MapTraits traits) {
-        return ManagedProtocol.putTraits(CallLink.newRequest(true, 1 + TRAITS_BYTES).put(CONFIGURE), traits);
+        return TraitsCodec.putTraits(CallLink.newRequest(true, 1 + TRAITS_BYTES).put(CONFIGURE), traits);
     }
 
     public static ByteBuffer endLoads() {

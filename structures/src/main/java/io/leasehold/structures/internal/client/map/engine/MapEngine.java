@@ -36,7 +36,7 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.DeclineReason;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.TraitsCodec;
 import io.leasehold.structures.internal.retry.Begun;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.RetryDeadline;
@@ -203,7 +203,7 @@ public final class MapEngine<K, V> implements Engine<MapEngine<K, V>> {
         do {
             results = update("changing the settings", ManagedCalls.configure(traits));
         } while (results.get() != 0);
-        return ManagedProtocol.getTraits(results);
+        return TraitsCodec.getTraits(results);
     }
 
     /// Has the node remove some entries from a position on; `null` if the handle has to do that itself.

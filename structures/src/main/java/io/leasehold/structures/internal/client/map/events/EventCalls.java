@@ -3,7 +3,7 @@ package io.leasehold.structures.internal.client.map.events;
 import io.leasehold.lease.internal.resident.ResidentCaller;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.EventPage;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
 import java.nio.ByteBuffer;
@@ -24,7 +24,7 @@ public final class EventCalls {
     /// For a node that [parks][ResidentCaller#parks()].
     public static CompletableFuture<Optional<EventPage>> park(ResidentCaller caller, Position after, long lingerNanos) {
         ByteBuffer request = ByteBuffer.allocate(4 + Integer.BYTES + 2 * Long.BYTES).put(StructureCalls.VERSION).put(StructureCalls.PARK)
-                .putInt(WAIT_MILLIS).put(ManagedProtocol.EVENTS).putLong(after.log()).putLong(after.sequence()).put((byte) 1);
+                .putInt(WAIT_MILLIS).put(ManagedCallCodes.EVENTS).putLong(after.log()).putLong(after.sequence()).put((byte) 1);
         return EventSource.pageOf(caller.park(ResidentCaller.PARKING, StructureCalls.arrayOf(request), false, TIMEOUT, lingerNanos),
                 response -> response[0] != StructureCalls.DONE ? Optional.empty()
                         : Optional.of(Decoder.read(ByteBuffer.wrap(response).position(1), EventPage::decode)));

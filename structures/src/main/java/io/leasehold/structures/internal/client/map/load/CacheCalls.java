@@ -10,7 +10,7 @@ import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.client.map.store.UnreplicatedMap;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.TimeLimit;
@@ -181,7 +181,7 @@ final class CacheCalls<K, V> {
     private void run(String operation, int partition, List<KeyCall> calls, Queue<Integer> indices,
             BiConsumer<Integer, KeyCall.Reply> onReply) {
         while (!indices.isEmpty()) {
-            List<KeyCall> some = indices.stream().limit(ManagedProtocol.BATCH_KEYS).map(calls::get).toList();
+            List<KeyCall> some = indices.stream().limit(ManagedCallCodes.BATCH_KEYS).map(calls::get).toList();
             store().onPartition(partition, map -> map.run(operation, some)).forEach(reply -> onReply.accept(indices.remove(), reply));
         }
     }

@@ -7,7 +7,8 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -151,9 +152,9 @@ final class Load<K, V> {
 
     private boolean fits(Wanted wanted, int valueBytes) {
         if (isStrict) {
-            ManagedProtocol.requireLengths(wanted.bytes().length, valueBytes);
+            ManagedEntryLengths.requireLengths(wanted.bytes().length, valueBytes);
         }
-        return ManagedProtocol.areLengths(wanted.bytes().length, valueBytes);
+        return ManagedEntryLengths.areLengths(wanted.bytes().length, valueBytes);
     }
 
     private void claim(List<Wanted> some) {
@@ -163,7 +164,7 @@ final class Load<K, V> {
             some.forEach(wanted -> take(wanted, known));
             return;
         }
-        List<KeyCall> claims = some.stream().map(wanted -> new KeyCall(ManagedProtocol.CLAIM, wanted.token, wanted.bytes())).toList();
+        List<KeyCall> claims = some.stream().map(wanted -> new KeyCall(ManagedCallCodes.CLAIM, wanted.token, wanted.bytes())).toList();
         if (!isStrict) {
             calls.tryAll(claims, (i, reply) -> take(some.get(i), reply), (i, failure) -> some.get(i).fallback = messageOf(failure));
             return;
@@ -179,10 +180,10 @@ final class Load<K, V> {
     }
 
     private void take(Wanted wanted, KeyCall.Reply reply) {
-        wanted.isGranted = reply.outcome() == ManagedProtocol.GRANTED;
-        if (reply.outcome() == ManagedProtocol.ABSENT) {
+        wanted.isGranted = reply.outcome() == ManagedCallCodes.GRANTED;
+        if (reply.outcome() == ManagedCallCodes.ABSENT) {
             wanted.finish(null);
-        } else if (reply.outcome() == ManagedProtocol.PRESENT) {
+        } else if (reply.outcome() == ManagedCallCodes.PRESENT) {
             takeStored(wanted, MemorySegment.ofArray(reply.value()));
         } else if (!awaitsClaims && reply.number() == 0) {
             wanted.fallback = "the node has no room for another claim";
@@ -275,11 +276,11 @@ final class Load<K, V> {
     private static KeyCall resultOf(Flight flight, Flight.Outcome outcome) {
         byte[] key = flight.key.bytes().array();
         byte[] value = outcome.value();
-        if (value != null && flight.lifeNanos >= 0 && ManagedProtocol.areLengths(key.length, value.length)) {
-            return new KeyCall(ManagedProtocol.FILL, flight.token, flight.lifeNanos, key, value);
+        if (value != null && flight.lifeNanos >= 0 && ManagedEntryLengths.areLengths(key.length, value.length)) {
+            return new KeyCall(ManagedCallCodes.FILL, flight.token, flight.lifeNanos, key, value);
         }
         boolean isFruitless = value == null && outcome.failure() == null && !flight.isPrivate();
-        return new KeyCall(isFruitless ? ManagedProtocol.FIND_NOTHING : ManagedProtocol.GIVE_UP, flight.token, key);
+        return new KeyCall(isFruitless ? ManagedCallCodes.FIND_NOTHING : ManagedCallCodes.GIVE_UP, flight.token, key);
     }
 
     private void await(List<Wanted> open, int pauses) {

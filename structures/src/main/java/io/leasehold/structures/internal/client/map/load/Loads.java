@@ -10,7 +10,8 @@ import io.leasehold.structures.internal.client.map.onesided.MapDriver;
 import io.leasehold.structures.internal.client.map.store.MapStore;
 import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.retry.Retry;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.value.ArrayCodec;
@@ -84,7 +85,7 @@ public final class Loads<K, V> {
             Supplier<KeyCall.@Nullable Reply> attempt =
                     () -> calls.store().<KeyCall.@Nullable Reply>onKey(bytes, map -> map.tryReadOrClaim(bytes));
             // The load of a key that this thread is loading already fails, and would leave its claim to lapse.
-            return calls.isCutOff(key) || !ManagedProtocol.areLengths(bytes.length, 0) || ownFlightOf(bytes) != null ? null
+            return calls.isCutOff(key) || !ManagedEntryLengths.areLengths(bytes.length, 0) || ownFlightOf(bytes) != null ? null
                     : CacheCalls.<KeyCall.@Nullable Reply>briefly(attempt);
         } catch (LeaseException e) {
             if (!isStrict && (Retry.isOutage(e) || e instanceof OutcomeUnknownException)) {
@@ -97,7 +98,7 @@ public final class Loads<K, V> {
 
     private @Nullable V valueIn(KeyCall.Reply claim) {
         try {
-            return claim.outcome() != ManagedProtocol.PRESENT ? null : ArrayCodec.decode(calls.store().codecs().values(), claim.value());
+            return claim.outcome() != ManagedCallCodes.PRESENT ? null : ArrayCodec.decode(calls.store().codecs().values(), claim.value());
         } catch (RuntimeException e) {
             LOG.log(Level.DEBUG, "an entry cannot be decoded, which its load reports or mends", e);
             return null;
@@ -190,10 +191,10 @@ public final class Loads<K, V> {
             return calls.store().run("putIfAbsent", key, Change.putIfAbsent(values, value, lifeNanos)).hasChanged();
         }
         byte[] bytes = ArrayCodec.encode(values, value);
-        ManagedProtocol.requireLengths(flight.key.bytes().remaining(), bytes.length);
+        ManagedEntryLengths.requireLengths(flight.key.bytes().remaining(), bytes.length);
         flight.isSettled = true;
-        KeyCall fill = new KeyCall(ManagedProtocol.FILL, flight.token, lifeNanos, flight.key.bytes().array(), bytes);
-        return calls.runAll("a load", List.of(fill)).getFirst().outcome() == ManagedProtocol.GRANTED;
+        KeyCall fill = new KeyCall(ManagedCallCodes.FILL, flight.token, lifeNanos, flight.key.bytes().array(), bytes);
+        return calls.runAll("a load", List.of(fill)).getFirst().outcome() == ManagedCallCodes.GRANTED;
     }
 
     /// See [ReservedLoad#begin].
@@ -218,10 +219,10 @@ public final class Loads<K, V> {
         return flights.find(new Flight.Key(calls.name, ByteBuffer.wrap(key)), Flight::isOwn);
     }
 
-    /// See [ManagedProtocol#DOOM].
+    /// See [ManagedCallCodes#DOOM].
     public void doom(Collection<? extends K> keys, long nanos) {
         List<KeyCall.Reply> _ = calls.runAll("a write", keys.stream().map(calls::encode)
-                .filter(key -> ManagedProtocol.areLengths(key.length, 0)).map(key -> new KeyCall(ManagedProtocol.DOOM, nanos, key))
+                .filter(key -> ManagedEntryLengths.areLengths(key.length, 0)).map(key -> new KeyCall(ManagedCallCodes.DOOM, nanos, key))
                 .toList());
     }
 }

@@ -8,7 +8,7 @@ import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.map.change.Change;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -60,9 +60,9 @@ final class Refresher<K, V> {
         boolean isLoading = false;
         try {
             KeyCall.Reply reply = ask(bytes, hash);
-            if (reply != null && reply.outcome() == ManagedProtocol.PRESENT) {
+            if (reply != null && reply.outcome() == ManagedCallCodes.PRESENT) {
                 postpone(hash, reply.number());
-            } else if (reply != null && reply.outcome() == ManagedProtocol.GRANTED) {
+            } else if (reply != null && reply.outcome() == ManagedCallCodes.GRANTED) {
                 loader.start(() -> reload(bytes, hash, load, reply.number()));
                 isLoading = true;
             }
@@ -78,7 +78,8 @@ final class Refresher<K, V> {
     private KeyCall.@Nullable Reply ask(byte[] bytes, long hash) {
         List<KeyCall.Reply> replies = new ArrayList<>();
         try {
-            calls.tryAll(List.of(new KeyCall(ManagedProtocol.REFRESH, afterNanos, bytes)), (_, reply) -> replies.add(reply), (_, _) -> { });
+            calls.tryAll(List.of(new KeyCall(ManagedCallCodes.REFRESH, afterNanos, bytes)), (_, reply) -> replies.add(reply),
+                    (_, _) -> { });
         } catch (AccessDeniedException _) {
             // A reader leaves it to the writers.
             postpone(hash, afterNanos);

@@ -4,7 +4,7 @@ import io.leasehold.lease.internal.resident.RenewalMark;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.structures.internal.client.async.HoldTimer;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -37,7 +37,7 @@ final class Renewer {
 
     private void schedule() {
         if (!claimed.isEmpty() && isScheduled.compareAndSet(false, true)) {
-            Future<?> _ = HoldTimer.after(ManagedProtocol.CLAIM_NANOS / 3, () -> Threads.upkeep("leasehold-load").start(this::renew));
+            Future<?> _ = HoldTimer.after(ManagedCallCodes.CLAIM_NANOS / 3, () -> Threads.upkeep("leasehold-load").start(this::renew));
         }
     }
 
@@ -45,7 +45,7 @@ final class Renewer {
         try {
             claimed.values().removeIf(isWanted -> !isWanted.getAsBoolean());
             boolean isOpen = RenewalMark.run(() -> calls.tell(claimed.keySet().stream()
-                    .map(flight -> new KeyCall(ManagedProtocol.RENEW, flight.token, flight.key.bytes().array())).toList()));
+                    .map(flight -> new KeyCall(ManagedCallCodes.RENEW, flight.token, flight.key.bytes().array())).toList()));
             if (!isOpen) {
                 claimed.clear();
             }

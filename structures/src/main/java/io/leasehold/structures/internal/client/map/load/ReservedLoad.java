@@ -1,7 +1,8 @@
 package io.leasehold.structures.internal.client.map.load;
 
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
+import io.leasehold.structures.internal.protocol.map.ManagedEntryLengths;
 import io.leasehold.structures.internal.value.ArrayCodec;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
@@ -33,13 +34,13 @@ public final class ReservedLoad<V> {
 
     /// Returns `null` if the key has an entry, or the node has no room for another claim.
     static <V> @Nullable ReservedLoad<V> begin(CacheCalls<?, V> calls, Renewer renewer, byte[] key) {
-        ManagedProtocol.requireLengths(key.length, 0);
-        KeyCall.Reply reply = calls.runAll("reserve", List.of(new KeyCall(ManagedProtocol.CLAIM, 0, key))).getFirst();
-        if (reply.outcome() == ManagedProtocol.PRESENT || reply.number() == 0) {
+        ManagedEntryLengths.requireLengths(key.length, 0);
+        KeyCall.Reply reply = calls.runAll("reserve", List.of(new KeyCall(ManagedCallCodes.CLAIM, 0, key))).getFirst();
+        if (reply.outcome() == ManagedCallCodes.PRESENT || reply.number() == 0) {
             return null;
         }
         Flight flight = new Flight(new Flight.Key(calls.name, ByteBuffer.wrap(key)), reply.number(), 0);
-        ReservedLoad<V> load = new ReservedLoad<>(calls, renewer, flight, reply.outcome() == ManagedProtocol.GRANTED);
+        ReservedLoad<V> load = new ReservedLoad<>(calls, renewer, flight, reply.outcome() == ManagedCallCodes.GRANTED);
         WeakReference<ReservedLoad<V>> held = new WeakReference<>(load);
         long startNanos = calls.pacing.clock().getAsLong();
         renewer.addWhile(flight, () -> !held.refersTo(null) && calls.pacing.clock().getAsLong() - startNanos < LIFE_NANOS);
@@ -49,15 +50,15 @@ public final class ReservedLoad<V> {
     /// Ends the load, and returns whether the cache has stored its value.
     public boolean fill(V value) {
         byte[] bytes = ArrayCodec.encode(calls.store().codecs().values(), value);
-        ManagedProtocol.requireLengths(key().length, bytes.length);
-        return tryEnd() && calls.runAll("fill", List.of(new KeyCall(ManagedProtocol.FILL, flight.token, 0, key(), bytes))).getFirst()
-                .outcome() == ManagedProtocol.GRANTED;
+        ManagedEntryLengths.requireLengths(key().length, bytes.length);
+        return tryEnd() && calls.runAll("fill", List.of(new KeyCall(ManagedCallCodes.FILL, flight.token, 0, key(), bytes))).getFirst()
+                .outcome() == ManagedCallCodes.GRANTED;
     }
 
     /// Ends the load, unless it has ended.
     public void giveUp() {
         if (tryEnd() && isFirst) {
-            calls.tell(List.of(new KeyCall(ManagedProtocol.GIVE_UP, flight.token, key())));
+            calls.tell(List.of(new KeyCall(ManagedCallCodes.GIVE_UP, flight.token, key())));
         }
     }
 

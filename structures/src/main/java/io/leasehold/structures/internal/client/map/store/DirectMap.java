@@ -38,7 +38,7 @@ import io.leasehold.structures.internal.protocol.map.Cleared;
 import io.leasehold.structures.internal.protocol.map.Counts;
 import io.leasehold.structures.internal.protocol.map.EventPage;
 import io.leasehold.structures.internal.protocol.map.KeyCall;
-import io.leasehold.structures.internal.protocol.map.ManagedProtocol;
+import io.leasehold.structures.internal.protocol.map.ManagedCallCodes;
 import io.leasehold.structures.internal.protocol.map.Position;
 import io.leasehold.structures.internal.protocol.map.ScanPage;
 import io.leasehold.structures.internal.retry.Pacing;
@@ -322,8 +322,8 @@ public final class DirectMap<K, V> implements UnreplicatedMap<K, V> {
     /// Gives the entry of a cache another time to live, and returns whether there is one.
     public boolean retime(byte[] key, long lifeNanos) {
         try {
-            ByteBuffer request = KeyCalls.onKey(ManagedProtocol.RETIME, lifeNanos, key, ChangeEvent.NONE);
-            return update("expire", request).get() == ManagedProtocol.PRESENT;
+            ByteBuffer request = KeyCalls.onKey(ManagedCallCodes.RETIME, lifeNanos, key, ChangeEvent.NONE);
+            return update("expire", request).get() == ManagedCallCodes.PRESENT;
         } finally {
             context().expiry().note();
             context().near().invalidate(context().hasher().hashBytesToLong(key));

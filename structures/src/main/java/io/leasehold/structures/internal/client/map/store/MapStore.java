@@ -63,7 +63,7 @@ public interface MapStore<K, V> extends Share.Store, EventSource {
     /// How much longer the entry of a key lives; 0 for ever, and -1 if there is none.
     long lifeNanos(byte[] key);
 
-    /// Carries out a replacement whose time to live is `ManagedProtocol.KEEP_LIFE`.
+    /// Carries out a replacement whose time to live is `ManagedCallCodes.KEEP_LIFE`.
     void replaceKeepingLife(K key, Change<V> change);
 
     /// Gets views of the nodes' memory now, and returns how and why some reads take another way, or `null`.

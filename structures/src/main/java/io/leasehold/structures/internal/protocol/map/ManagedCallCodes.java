@@ -1,12 +1,8 @@
 package io.leasehold.structures.internal.protocol.map;
 
-import com.google.common.base.Preconditions;
-import io.leasehold.structures.internal.format.map.KeyValueBlock;
-import io.leasehold.structures.internal.format.map.MapTraits;
-import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
-/// Defines the calls that a managed map has besides those of any map, whose operations begin with 0 or 1.
+/// Has the codes and limits of the calls that a managed map has besides those of any map, whose operations begin with 0 or 1.
 ///
 /// ```
 /// Events   =  2:u8 log:u64 sequence:u64 withValues:u8    results = EventPage
@@ -22,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// traits   = maximumSize:u64 maximumBytes:u64 afterWriteNanos:u64 afterAccessNanos:u64 revision:u64
 /// ```
 /// The first four and Lives are queries. A node of 0.3.0 knows no code above 12. The node may run only the first keys of a call.
-public final class ManagedProtocol {
+public final class ManagedCallCodes {
     /// As a time to live, it leaves the entry's expiry as it is.
     public static final long KEEP_LIFE = -1;
     /// A claim lapses after so long, unless its loader renews it.
@@ -63,27 +59,7 @@ public final class ManagedProtocol {
     public static final int BATCH_BYTES = 128 << 10;
     public static final int BATCH_KEYS = 512;
     public static final int KEY_CALL_BYTES = 1 + 2 * Long.BYTES + 2 * Integer.BYTES;
-    public static final int TRAITS_BYTES = 5 * Long.BYTES;
 
-    private ManagedProtocol() {
-    }
-
-    public static ByteBuffer putTraits(ByteBuffer into, MapTraits traits) {
-        return into.putLong(traits.maximumSize()).putLong(traits.maximumBytes()).putLong(traits.afterWriteNanos())
-                .putLong(traits.afterAccessNanos()).putLong(traits.revision());
-    }
-
-    public static MapTraits getTraits(ByteBuffer from) {
-        return new MapTraits(true, from.getLong(), from.getLong(), from.getLong(), from.getLong(), from.getLong());
-    }
-
-    public static boolean areLengths(int keyBytes, int valueBytes) {
-        return Math.min(keyBytes, valueBytes) >= 0 && keyBytes <= KeyValueBlock.KEY_BYTES_MAX
-                && valueBytes <= MapTraits.ENTRY_BYTES_MAX - keyBytes;
-    }
-
-    public static void requireLengths(int keyBytes, int valueBytes) {
-        Preconditions.checkArgument(areLengths(keyBytes, valueBytes), "a key of %s bytes and a value of %s are too long for a cache or a"
-                + " map with events: a key may have 64 KiB, and both together 1 MiB", keyBytes, valueBytes);
+    private ManagedCallCodes() {
     }
 }

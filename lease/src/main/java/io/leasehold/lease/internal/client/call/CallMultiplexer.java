@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Threads take *turns* at the pipe. A sender that finds another thread at it leaves the work to that one, and nobody parks during a turn.
 /// A virtual thread that gets no carrier therefore holds up no other.
-final class CallsInFlight {
+final class CallMultiplexer {
 
     private static final long TURN_PAUSE_NANOS = 10_000;
 
@@ -58,7 +58,7 @@ final class CallsInFlight {
     /// @param queued has the calls to send
     /// @param onEnded runs once for each call, when the node no longer counts it and before it completes
     /// @param arrays gives one for a response of some length
-    CallsInFlight(Pipe pipe, Queue<ClientCall> queued, Runnable onEnded, IntFunction<byte[]> arrays) {
+    CallMultiplexer(Pipe pipe, Queue<ClientCall> queued, Runnable onEnded, IntFunction<byte[]> arrays) {
         this.arrays = arrays;
         this.pipe = pipe;
         this.queued = queued;
@@ -93,13 +93,13 @@ final class CallsInFlight {
 
     /// Ends the calls whose responses have come, and returns whether anything has. It does nothing while another thread has the turn.
     boolean tryReceive() {
-        return turns.compareAndSet(0, 1) && NoInline.test(CallsInFlight::receiveInTurn, this);
+        return turns.compareAndSet(0, 1) && NoInline.test(CallMultiplexer::receiveInTurn, this);
     }
 
     /// As [#tryReceive], but it waits for the turn.
     boolean receive() {
         awaitTurn();
-        return NoInline.test(CallsInFlight::receiveInTurn, this);
+        return NoInline.test(CallMultiplexer::receiveInTurn, this);
     }
 
     /// Has the node send something.
@@ -138,7 +138,7 @@ final class CallsInFlight {
         for (int seen = served; seen == 0 || !turns.compareAndSet(seen, 0);) {
             seen = turns.get();
             try {
-                hasSent |= failure == null && NoInline.test(CallsInFlight::sendQueued, this);
+                hasSent |= failure == null && NoInline.test(CallMultiplexer::sendQueued, this);
             } catch (IOException | RuntimeException | Error e) {
                 fail(e);
             }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Passes Ratis's real errors on, at a limited rate. Ratis also logs each step, and a stack trace for each message that meets a dead or
 /// stopping node. Thread-safe.
-final class RatisLog extends Handler {
+final class RatisWarnings extends Handler {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
     private static final List<Class<? extends Throwable>> ROUTINE = List.of(Transport.Undelivered.class, ServerNotReadyException.class,
             GroupMismatchException.class, AlreadyClosedException.class, NotLeaderException.class, InterruptedException.class,
@@ -38,17 +38,17 @@ final class RatisLog extends Handler {
     private record Shown(Instant time, long heldBackSince) {
     }
 
-    RatisLog(Consumer<String> out) {
+    RatisWarnings(Consumer<String> out) {
         this.out = out;
     }
 
     /// Takes effect unless the program has set a level for Ratis.
     static synchronized void install() {
         if (RATIS.getLevel() == null) {
-            System.Logger log = System.getLogger(RatisLog.class.getName());
+            System.Logger log = System.getLogger(RatisWarnings.class.getName());
             RATIS.setLevel(Level.WARNING);
             RATIS.setUseParentHandlers(false);
-            RATIS.addHandler(new RatisLog(line -> log.log(System.Logger.Level.WARNING, line)));
+            RATIS.addHandler(new RatisWarnings(line -> log.log(System.Logger.Level.WARNING, line)));
         }
     }
 

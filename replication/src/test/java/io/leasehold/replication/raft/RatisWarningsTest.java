@@ -10,9 +10,9 @@ import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
 
-final class RatisLogTest {
+final class RatisWarningsTest {
     private final List<String> lines = new ArrayList<>();
-    private final RatisLog log = new RatisLog(lines::add);
+    private final RatisWarnings log = new RatisWarnings(lines::add);
 
     private void publish(int second, String logger, Level level, Throwable thrown) {
         LogRecord record = new LogRecord(level, "at " + second);
