@@ -72,6 +72,21 @@ final class JedisCoordination implements CoordinationStore {
         subscribers.add(subscriber);
     }
 
+    /// Redis's own notifications name neither the field nor its value, so the writer publishes the change in the same round trip.
+    @Override
+    public void change(String map, byte[] value) {
+        byte[] name = map.getBytes(StandardCharsets.UTF_8);
+        client.pipelined(pipeline -> {
+            pipeline.hset(name, name, value);
+            pipeline.publish(name, value);
+        });
+    }
+
+    @Override
+    public void listen(String map, Runnable onChange) throws InterruptedException {
+        subscribe(map, onChange);
+    }
+
     @Override
     public void close() {
         subscribers.forEach(BinaryJedisPubSub::unsubscribe);

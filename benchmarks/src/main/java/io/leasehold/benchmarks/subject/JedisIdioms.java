@@ -6,6 +6,8 @@ import io.leasehold.benchmarks.workload.IdiomStore;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.StreamEntryID;
 import redis.clients.jedis.params.SetParams;
 import redis.clients.jedis.params.XAddParams;
@@ -66,6 +68,21 @@ final class JedisIdioms implements IdiomStore {
     @Override
     public void useBriefly(String name, byte[] entry) {
         client.exchange(jedis -> jedis.hset(name.getBytes(StandardCharsets.UTF_8), entry, entry));
+        client.exchange(jedis -> jedis.del(name));
+    }
+
+    @Override
+    public byte @Nullable [] openAndGet(String name, byte[] key) {
+        return client.exchange(jedis -> Optional.ofNullable(jedis.hget(name.getBytes(StandardCharsets.UTF_8), key))).orElse(null);
+    }
+
+    @Override
+    public void fill(String name, Map<byte[], byte[]> entries) {
+        client.exchange(jedis -> jedis.hset(name.getBytes(StandardCharsets.UTF_8), entries));
+    }
+
+    @Override
+    public void clear(String name) {
         client.exchange(jedis -> jedis.del(name));
     }
 }

@@ -7,6 +7,7 @@ import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Participant;
 import io.leasehold.structures.Permit;
 import io.leasehold.structures.RemoteElection;
+import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteRateLimiter;
 import io.leasehold.structures.RemoteSemaphore;
 import io.leasehold.structures.RemoteTopic;
@@ -26,6 +27,7 @@ final class LeaseholdCoordination implements CoordinationStore {
     private final RemoteElection<String> election;
     private final RemoteRateLimiter<String> limiter;
     private final Map<String, RemoteTopic<byte[]>> topics = new ConcurrentHashMap<>();
+    private final Map<String, RemoteHashMap<String, byte[]>> maps = new ConcurrentHashMap<>();
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
 
     /// @param others connects a client that the caller closes
@@ -65,6 +67,20 @@ final class LeaseholdCoordination implements CoordinationStore {
     @Override
     public void subscribe(String topic, Runnable onMessage) {
         subscriptions.add(others.get().topic(topic, Codec.BYTES).open().subscribe(_ -> onMessage.run(), () -> { }));
+    }
+
+    @Override
+    public void change(String map, byte[] value) {
+        maps.computeIfAbsent(map, name -> withEvents(client, name)).set(map, value);
+    }
+
+    @Override
+    public void listen(String map, Runnable onChange) {
+        subscriptions.add(withEvents(others.get(), map).listen(_ -> onChange.run(), () -> { }));
+    }
+
+    private static RemoteHashMap<String, byte[]> withEvents(Leasehold client, String name) {
+        return client.map(name, Codec.UTF_8, Codec.BYTES).events().open();
     }
 
     @Override

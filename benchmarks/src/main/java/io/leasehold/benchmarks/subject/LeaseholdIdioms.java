@@ -9,14 +9,18 @@ import io.leasehold.structures.MapBuilder;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteWorkQueue;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// The idioms by Leasehold's builders, with default options.
-record LeaseholdIdioms(Leasehold client, RemoteWorkQueue<byte[]> jobs) implements IdiomStore {
+record LeaseholdIdioms(Leasehold client, RemoteWorkQueue<byte[]> jobs, Map<String, RemoteHashMap<byte[], byte[]>> maps)
+        implements IdiomStore {
     private static final Duration RECEIVE_TIMEOUT = Duration.ofSeconds(30);
 
     LeaseholdIdioms(Leasehold client) {
-        this(client, client.workQueue("jobs", Codec.BYTES).open());
+        this(client, client.workQueue("jobs", Codec.BYTES).open(), new ConcurrentHashMap<>());
     }
 
     @Override
@@ -49,5 +53,25 @@ record LeaseholdIdioms(Leasehold client, RemoteWorkQueue<byte[]> jobs) implement
             map.set(entry, entry);
         }
         client.destroyMap(name);
+    }
+
+    @Override
+    public byte @Nullable [] openAndGet(String name, byte[] key) {
+        return open(name).get(key);
+    }
+
+    @Override
+    public void fill(String name, Map<byte[], byte[]> entries) {
+        maps.computeIfAbsent(name, this::open).putAll(entries);
+    }
+
+    @Override
+    public void clear(String name) {
+        maps.computeIfAbsent(name, this::open).clear();
+    }
+
+    /// An application may drop such a handle unclosed.
+    private RemoteHashMap<byte[], byte[]> open(String name) {
+        return client.map(name, Codec.BYTES, Codec.BYTES).open();
     }
 }

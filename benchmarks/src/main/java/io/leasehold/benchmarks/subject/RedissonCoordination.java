@@ -11,6 +11,7 @@ import org.redisson.api.RRateLimiter;
 import org.redisson.api.RSemaphore;
 import org.redisson.api.RateType;
 import org.redisson.api.RedissonClient;
+import org.redisson.api.map.event.EntryUpdatedListener;
 
 /// Coordination through Redisson's quickest kinds. Its semaphore leaks the permits of a dead client, its topic has no history, and a lock
 /// stands in for the election that it lacks.
@@ -58,6 +59,20 @@ final class RedissonCoordination implements CoordinationStore {
         RedissonClient subscriber = Redisson.create(client.getConfig());
         subscribers.add(subscriber);
         subscriber.getTopic(topic).addListener(byte[].class, (_, _) -> onMessage.run());
+    }
+
+    @Override
+    public void change(String map, byte[] value) {
+        client.getMapCache(map).fastPut(new byte[1], value);
+    }
+
+    @Override
+    public void listen(String map, Runnable onChange) {
+        // The entry exists first, so that each change is an update.
+        change(map, new byte[1]);
+        RedissonClient listener = Redisson.create(client.getConfig());
+        subscribers.add(listener);
+        listener.getMapCache(map).addListener((EntryUpdatedListener<Object, Object>) _ -> onChange.run());
     }
 
     @Override

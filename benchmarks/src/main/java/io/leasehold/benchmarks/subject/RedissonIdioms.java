@@ -3,6 +3,7 @@ package io.leasehold.benchmarks.subject;
 import com.google.common.collect.Iterables;
 import io.leasehold.benchmarks.workload.IdiomStore;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.redisson.api.RMap;
 import org.redisson.api.RStream;
 import org.redisson.api.RedissonClient;
@@ -56,5 +57,20 @@ final class RedissonIdioms implements IdiomStore {
         RMap<byte[], byte[]> map = client.getMap(name);
         map.fastPut(entry, entry);
         map.delete();
+    }
+
+    @Override
+    public byte @Nullable [] openAndGet(String name, byte[] key) {
+        return client.<byte[], byte[]>getMap(name).get(key);
+    }
+
+    @Override
+    public void fill(String name, Map<byte[], byte[]> entries) {
+        client.<byte[], byte[]>getMap(name).putAll(entries);
+    }
+
+    @Override
+    public void clear(String name) {
+        client.getMap(name).clear();
     }
 }

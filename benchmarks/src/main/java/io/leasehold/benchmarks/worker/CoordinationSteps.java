@@ -20,10 +20,25 @@ record CoordinationSteps(Workbench workbench, CoordinationStore store, int messa
             case ELECTION -> store::leadBriefly;
             case RATE_LIMIT -> () -> Preconditions.checkState(store.admit(ThreadLocalRandom.current().nextInt(CoordinationStore.KEYS)),
                     "the limiter has refused a key below its rate");
+            case EVENT -> changed(row.name());
             case MESSAGE -> published(row.name(), 1, 1);
             case PUBLISH -> published(row.name(), 1, BURST);
             case PUBLISH_TO_TEN -> published(row.name(), 10, BURST);
             default -> throw new IllegalArgumentException(row + " is no row of coordination");
+        };
+    }
+
+    /// The step writes an entry, and waits until the listener has heard of it.
+    private Step changed(String map) throws Exception {
+        Semaphore heard = workbench.keep(map, () -> {
+            Semaphore changes = new Semaphore(0);
+            store.listen(map, changes::release);
+            return changes;
+        });
+        byte[] value = new byte[messageBytes];
+        return () -> {
+            store.change(map, value);
+            Preconditions.checkState(heard.tryAcquire(DELIVERY_SECONDS, TimeUnit.SECONDS), "an event has not arrived");
         };
     }
 

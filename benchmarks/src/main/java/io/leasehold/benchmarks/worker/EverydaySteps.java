@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class EverydaySteps {
     static final int LOAD_BATCH = 1000;
 
+    private static final int CLEARED_ENTRIES = 100;
     private static final int TABLE_KEYS = 20_000;
     private static final int LONG_KEYS = 64;
     private static final int QUEUE_BATCH = 64;
@@ -79,8 +81,8 @@ final class EverydaySteps {
             case SET_1M, GET_1M -> longValues(1 << 20, row == EverydayRow.SET_1M);
             case GET_ALL, ASYNC, SCAN -> reads(row, workbench.keep("table", this::fillTable));
             case QUEUE, QUEUE_BATCH, PING_PONG -> queued(row, workbench.keep("queue", () -> client.queue("queue")));
-            case SHORT_LIFE, JOB, LOCK, REFUSED_LOCK, HOT_LOCK -> idiom(row, idioms());
-            case PERMIT, ELECTION, RATE_LIMIT, MESSAGE, PUBLISH, PUBLISH_TO_TEN ->
+            case SHORT_LIFE, OPEN, CLEAR, JOB, LOCK, REFUSED_LOCK, HOT_LOCK -> idiom(row, idioms());
+            case PERMIT, ELECTION, RATE_LIMIT, EVENT, MESSAGE, PUBLISH, PUBLISH_TO_TEN ->
                 new CoordinationSteps(workbench, workbench.keep("coordination", client::coordination), valueBytes).stepOf(row);
             case CONNECT, COLD_MIXED, FIRST_PUTS, LOAD -> throw new IllegalArgumentException(row + " repeats no step");
         };
@@ -191,6 +193,17 @@ final class EverydaySteps {
         }
         return switch (row) {
             case SHORT_LIFE -> () -> store.useBriefly(newName(), value(0));
+            case OPEN -> {
+                store.fill("opened", entries(1));
+                yield () -> check(store.openAndGet("opened", Records.key(0)), 0);
+            }
+            case CLEAR -> {
+                Map<byte[], byte[]> entries = entries(CLEARED_ENTRIES);
+                yield () -> {
+                    store.fill("cleared", entries);
+                    store.clear("cleared");
+                };
+            }
             case JOB -> () -> check(store.runJob(value(0)), 0);
             default -> () -> {
                 String name = row == EverydayRow.HOT_LOCK ? "hot" : newName();
@@ -198,6 +211,14 @@ final class EverydaySteps {
                 store.unlock(name);
             };
         };
+    }
+
+    private Map<byte[], byte[]> entries(int count) {
+        Map<byte[], byte[]> entries = new IdentityHashMap<>();
+        for (int number = 0; number < count; number++) {
+            entries.put(Records.key(number), value(number));
+        }
+        return entries;
     }
 
     private static String newName() {

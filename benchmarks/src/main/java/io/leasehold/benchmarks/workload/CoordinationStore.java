@@ -23,7 +23,13 @@ public interface CoordinationStore extends AutoCloseable {
     /// Adds a subscriber with a client of its own, and returns when that gets all later messages.
     void subscribe(String topic, Runnable onMessage) throws InterruptedException;
 
-    /// Ends the subscribers.
+    /// Writes the one entry of a map with events.
+    void change(String map, byte[] value);
+
+    /// Adds a listener with a client of its own, and returns when that hears of all later changes.
+    void listen(String map, Runnable onChange) throws InterruptedException;
+
+    /// Ends the subscribers and listeners.
     @Override
     void close();
 }
