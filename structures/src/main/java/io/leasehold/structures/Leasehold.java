@@ -65,8 +65,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A client of a memory node or a cluster, which opens [structures][RemoteStructure] by name and reconnects by itself. Thread-safe.
 ///
-/// Any node holds maps, caches, queues, work queues, counters, locks and arenas. Sorted maps, priority queues, graphs, replicated memory
-/// and replicated objects need durable nodes.
+/// Any node holds structures without replicas. Replicas need durable nodes, and so does [ReplicatedMemory], which always has them.
 ///
 /// ```java
 /// try (Leasehold client = Leasehold.connect("db1:7471")) {
@@ -483,8 +482,8 @@ public final class Leasehold implements AutoCloseable {
         }
 
         /// Connects to `host:port`, or to the cluster of a list such as `db1:7471,db2:7471`, in any order. Any node that knows its
-        /// cluster leads to all: a durable member, and a volatile node after `leasehold rebalance`. The names that such a node has of its
-        /// own come first.
+        /// cluster leads to all: a durable member, and a volatile node that was started with `--members` or `--conf`, or has learnt its
+        /// peers from `leasehold rebalance` or from a client's list. The names that such a node has of its own come first.
         ///
         /// @throws IllegalArgumentException if the list is empty, or an address is malformed or repeated
         public Builder nodes(String nodes) {
