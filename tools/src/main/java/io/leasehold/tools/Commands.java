@@ -68,7 +68,7 @@ final class Commands {
         return ExitStatus.USAGE.code;
     }
 
-    private static Duration time(String text) {
+    static Duration time(String text) {
         try {
             return TimeSpan.parse(text);
         } catch (IllegalArgumentException e) {

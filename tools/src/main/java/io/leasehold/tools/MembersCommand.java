@@ -92,7 +92,7 @@ final class MembersCommand {
     @Command(name = "remove", mixinStandardHelpOptions = true,
             description = "Removes a member, whether it runs or not, and waits until its replicas have moved. It then stops by itself.")
     int remove(@Mixin Nodes nodes, @Parameters(paramLabel = "N", description = "the number of the member") int node,
-            @Option(names = "--wait", paramLabel = "SECONDS", defaultValue = "300",
+            @Option(names = "--wait", paramLabel = "SECONDS", defaultValue = "300", converter = SecondsConverter.Whole.class,
                     description = "how long its replicas may take to move (default: ${DEFAULT-VALUE})") int waitSeconds)
             throws InterruptedException {
         if (waitSeconds < 0) {

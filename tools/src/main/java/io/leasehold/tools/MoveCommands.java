@@ -24,7 +24,7 @@ final class MoveCommands {
 
     /// The option that both have.
     static final class Wait {
-        @Option(names = "--wait", paramLabel = "SECONDS", defaultValue = "300",
+        @Option(names = "--wait", paramLabel = "SECONDS", defaultValue = "300", converter = SecondsConverter.Whole.class,
                 description = "how long one replicated group may take to move (default: ${DEFAULT-VALUE})")
         private int seconds;
 

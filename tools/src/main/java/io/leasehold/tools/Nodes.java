@@ -65,7 +65,7 @@ final class Nodes {
             description = "soft, verbs or verbs:NAME, to connect through (default: what the node has)")
     private String device = "";
 
-    @Option(names = "--timeout", paramLabel = "SECONDS", order = HELP_ORDER,
+    @Option(names = "--timeout", paramLabel = "SECONDS", order = HELP_ORDER, converter = SecondsConverter.Whole.class,
             description = "how long a node may take to respond, 1 to 600 (default: ${DEFAULT-VALUE})")
     private int timeoutSeconds = 3;
 

@@ -12,7 +12,7 @@ final class Rounds {
     private static final int PROBES_MAX = 1000;
 
     @Option(names = "--interval", paramLabel = "SECONDS", description = "time between two polls, 0.1 to 3600 (default: ${DEFAULT-VALUE})",
-            defaultValue = "1")
+            defaultValue = "1", converter = SecondsConverter.class)
     private double intervalSeconds;
 
     @Option(names = "--count", paramLabel = "N", description = "ends after N intervals; 0 for never (default: 0)",
