@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import com.google.common.base.Throwables;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -59,7 +60,7 @@ final class RatisWarnings extends Handler {
             // The process of a node ends on that.
             Logger.getLogger("").log(record);
         }
-        if (thrown == null ? record.getLevel().intValue() < Level.SEVERE.intValue() : isRoutine(thrown)) {
+        if (thrown == null ? record.getLevel().intValue() < Level.SEVERE.intValue() : isRoutine(thrown) || wasReplaced(record)) {
             return;
         }
         Shown last = shown.get(record.getLoggerName());
@@ -74,6 +75,12 @@ final class RatisWarnings extends Handler {
 
     private static boolean isRoutine(Throwable thrown) {
         return Throwables.getCausalChain(thrown).stream().anyMatch(cause -> ROUTINE.stream().anyMatch(type -> type.isInstance(cause)));
+    }
+
+    /// Whether a newer snapshot has replaced one that Ratis was about to send. The [Scrubber] reports one that is missing for good.
+    private static boolean wasReplaced(LogRecord record) {
+        return Throwables.getRootCause(record.getThrown()) instanceof NoSuchFileException
+                && String.valueOf(record.getMessage()).contains("Failed to installSnapshot");
     }
 
     private static String describe(@Nullable Throwable thrown) {

@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,5 +38,14 @@ final class RatisWarningsTest {
         publish(0, "appender", Level.WARNING, new IOException(new Transport.Undelivered("refused", null)));
         publish(0, "leader", Level.WARNING, null);
         assertThat(lines).isEmpty();
+    }
+
+    @Test
+    void aSnapshotThatIsReplacedWhileItIsSentIsNoError_butAnotherMissingFileIs() {
+        LogRecord record = new LogRecord(Level.WARNING, "n1->n0-LogAppenderDefault: Failed to installSnapshot (t:4, i:1599)");
+        record.setThrown(new IllegalStateException(new NoSuchFileException("snapshot.4_1599")));
+        log.publish(record);
+        publish(0, "log", Level.WARNING, new NoSuchFileException("log_1-2"));
+        assertThat(lines).singleElement().asString().contains("log_1-2");
     }
 }
