@@ -7,6 +7,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +86,16 @@ final class RemovedMemberTest {
             cluster.awaitFormed();
             CodeInjectionForTesting.put(APPEND, (_, _, arguments) -> Stream.of(arguments).anyMatch(RemovedMemberTest::beginsAChange)
                     && held.complete(true) && Uninterruptibles.awaitUninterruptibly(released, LONG));
-            client.members().remove(0);
+            // A founder may count as active before it has applied the cluster's id, and until then the removal is refused.
+            Await.until(LONG, "the removal begins", () -> {
+                try {
+                    client.members().remove(0);
+                    return true;
+                } catch (IllegalStateException e) {
+                    assertThat(e).hasMessageContaining("no majority");
+                    return false;
+                }
+            });
             assertThat(held).succeedsWithin(LONG);
             cluster.stop(1);
             CodeInjectionForTesting.put(STARTED, (_, _, _) -> restarted.complete(true));

@@ -4,6 +4,7 @@ import static io.leasehold.benchmarks.command.ReplicationStage.RATIS;
 
 import com.google.common.base.Splitter;
 import com.google.common.net.HostAndPort;
+import com.google.common.primitives.Doubles;
 import io.leasehold.benchmarks.report.Measured;
 import io.leasehold.benchmarks.subject.BareRatis;
 import io.leasehold.benchmarks.subject.LeaseholdQuorum;
@@ -20,6 +21,7 @@ import io.leasehold.testsupport.rounds.Metric;
 import io.leasehold.testsupport.rounds.Progress;
 import io.leasehold.testsupport.rounds.Results;
 import io.leasehold.testsupport.rounds.Rounds;
+import io.leasehold.testsupport.rounds.Spread;
 import io.leasehold.testsupport.rounds.Trial;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,8 +56,13 @@ record ReplicationCounts(List<Integer> writers, int rounds, Duration warmUp, Dur
         final int valueBytes;
         final int writers;
         final Cell cell;
+        /// For each write, in each turn.
+        final List<Double> waits = new ArrayList<>();
+        final List<Double> allocatedBytes = new ArrayList<>();
         /// Of the last turn.
         String waitsByThread = "";
+        double messages;
+        double syncs;
 
         Row(Subject subject, int valueBytes, int writers) {
             this.subject = subject;
@@ -74,18 +81,18 @@ record ReplicationCounts(List<Integer> writers, int rounds, Duration warmUp, Dur
             double writes = (double) run.getFirst().operations();
             run.getFirst().report(true, sink);
             sink.add(Metric.CPU_MICROS, effort.cpuNanos() / 1e3 / writes);
-            sink.add(Metric.WAITS, effort.allWaits() / writes);
-            sink.add(Metric.ALLOCATED_BYTES, effort.allocatedBytes() / writes);
+            waits.add(effort.allWaits() / writes);
+            allocatedBytes.add(effort.allocatedBytes() / writes);
             waitsByThread = effort.waits().entrySet().stream().filter(kind -> kind.getValue() / writes >= LISTED_WAITS_MIN)
                     .map(kind -> String.format(Locale.ROOT, "%s %.1f", kind.getKey(), kind.getValue() / writes))
                     .collect(Collectors.joining(", "));
         }
 
-        void countTraffic(long nanos, Results results) throws Exception {
+        void countTraffic(long nanos) throws Exception {
             List<Measured> run = new ArrayList<>();
             ProcessMeter.Traffic traffic = subject.meter.traffic(subject.ports(), () -> run.add(write(nanos)));
-            results.add(subject.name, cell, Metric.MESSAGES, (double) traffic.messages() / run.getFirst().operations());
-            results.add(subject.name, cell, Metric.SYNCS, (double) traffic.syncs() / run.getFirst().operations());
+            messages = (double) traffic.messages() / run.getFirst().operations();
+            syncs = (double) traffic.syncs() / run.getFirst().operations();
         }
 
         Trial trial() {
@@ -125,10 +132,10 @@ record ReplicationCounts(List<Integer> writers, int rounds, Duration warmUp, Dur
             Results results = new Rounds(rows.stream().map(Row::trial).toList(), rounds, new Progress(System.err)).run(warmUp, turn);
             // The recorder comes last, because its start discards compiled code. Its first turn bears that start, and does not count.
             for (Row row : rows.subList(0, subjects.size())) {
-                row.countTraffic(turn.toNanos(), new Results());
+                row.countTraffic(turn.toNanos());
             }
             for (Row row : rows) {
-                row.countTraffic(turn.toNanos(), results);
+                row.countTraffic(turn.toNanos());
             }
             print(rows, results);
         }
@@ -144,16 +151,21 @@ record ReplicationCounts(List<Integer> writers, int rounds, Duration warmUp, Dur
                         Splitter.on(',').splitToList(nodes.addresses())));
     }
 
-    private static void print(List<Row> rows, Results results) {
+    /// A round that does not count comes first.
+    private double medianOfRounds(List<Double> turns) {
+        return Spread.of(Doubles.toArray(turns.subList(turns.size() - rounds, turns.size()))).median();
+    }
+
+    private void print(List<Row> rows, Results results) {
         System.out.printf("%8s %7s  %-15s %9s %9s %7s %9s %10s %6s %8s %6s%n", "value", "writers", "", "writes/s", "p50 µs", "CPU µs",
                 "hand-offs", "allocated", "copies", "messages", "syncs");
         for (Row row : rows) {
-            double allocated = row.median(results, Metric.ALLOCATED_BYTES);
+            double allocated = medianOfRounds(row.allocatedBytes);
             System.out.printf(Locale.ROOT, "%,6d B %7d  %-15s %,9.0f %,9.0f %,7.0f %9.2f %,10.0f %6s %8.3f %6.3f%n", row.valueBytes,
                     row.writers, row.subject.name, row.median(results, Metric.RATE), row.median(results, Metric.P50),
-                    row.median(results, Metric.CPU_MICROS), row.median(results, Metric.WAITS), allocated,
+                    row.median(results, Metric.CPU_MICROS), medianOfRounds(row.waits), allocated,
                     row.valueBytes == LONG_BYTES ? String.format(Locale.ROOT, "%.1f", allocated / LONG_BYTES) : "",
-                    row.median(results, Metric.MESSAGES), row.median(results, Metric.SYNCS));
+                    row.messages, row.syncs);
         }
         System.out.println("""
                 From CPU on, a figure is for one write and for the three members together, without the client. Hand-offs are voluntary

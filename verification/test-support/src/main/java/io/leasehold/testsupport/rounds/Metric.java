@@ -9,10 +9,6 @@ public enum Metric {
     MICROS("µs"),
     CPU_MICROS("CPU µs/op"),
     ROUND_TRIPS("round trips/op"),
-    WAITS("waits/op"),
-    ALLOCATED_BYTES("allocated B/op"),
-    MESSAGES("messages/op"),
-    SYNCS("syncs/op"),
     HIT_RATE("hits/read"),
     EVICTIONS("evictions/write");
 
