@@ -422,7 +422,10 @@ public final class Session implements AutoCloseable {
     /// @hidden
     @InternalApi
     public boolean registerMove(String name, long word) {
-        return Objects.requireNonNull(names).registerMove(heaps(0), name, word);
+        if (names == null) {
+            throw new IllegalStateException("only the session of a cluster has registrars");
+        }
+        return names.registerMove(heaps(0), name, word);
     }
 
     /// Connects to a node whose address is given as text, as `10.0.0.1:7471` or `soft:10.0.0.1:7471`.
