@@ -214,8 +214,9 @@ final class RateLimiterTest {
         assertThatThrownBy(() -> reader.setRate(9, HOUR)).isInstanceOf(AccessDeniedException.class);
         assertThat(reader.availablePermits(known)).isOne();
 
-        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(round -> IntStream.range(0, 100)
-                .mapToObj(i -> limiter.async().tryAcquire(round + " " + i + "x".repeat(1000))).toList().forEach(CompletableFuture::join)))
+        assertThatThrownBy(() -> IntStream.range(0, 200).forEach(round -> CompletableFuture.allOf(IntStream.range(0, 100)
+                .mapToObj(i -> limiter.async().tryAcquire(round + " " + i + "x".repeat(1000)))
+                .toArray(CompletableFuture<?>[]::new)).join()))
                 .hasCauseInstanceOf(CapacityException.class);
         assertThat(List.of(limiter.tryAcquire(known), limiter.tryAcquire(known))).containsExactly(true, false);
     }
