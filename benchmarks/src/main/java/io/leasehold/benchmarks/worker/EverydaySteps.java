@@ -19,7 +19,6 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
@@ -194,11 +193,11 @@ final class EverydaySteps {
         return switch (row) {
             case SHORT_LIFE -> () -> store.useBriefly(newName(), value(0));
             case OPEN -> {
-                store.fill("opened", entries(1));
+                store.fill("opened", entries(0, 1));
                 yield () -> check(store.openAndGet("opened", Records.key(0)), 0);
             }
             case CLEAR -> {
-                Map<byte[], byte[]> entries = entries(CLEARED_ENTRIES);
+                IdentityHashMap<byte[], byte[]> entries = entries(0, CLEARED_ENTRIES);
                 yield () -> {
                     store.fill("cleared", entries);
                     store.clear("cleared");
@@ -211,14 +210,6 @@ final class EverydaySteps {
                 store.unlock(name);
             };
         };
-    }
-
-    private Map<byte[], byte[]> entries(int count) {
-        Map<byte[], byte[]> entries = new IdentityHashMap<>();
-        for (int number = 0; number < count; number++) {
-            entries.put(Records.key(number), value(number));
-        }
-        return entries;
     }
 
     private static String newName() {
