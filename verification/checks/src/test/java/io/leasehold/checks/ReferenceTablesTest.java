@@ -87,7 +87,7 @@ final class ReferenceTablesTest {
         limits.states("pending asynchronous operations", pending, internal("client.async.AcceptedWork.OWN_BYTES"));
         limits.states("pending bytes", internal("client.async.AcceptedWork.WINDOW_BYTES"));
         limits.states("a session's queue handles", calls, internal("client.async.Waiters.RETRY_NANOS"));
-        limits.states("a session's listeners", calls - constant("lease.internal.client.call.ParkedCall.SPARED_CALLS"),
+        limits.states("a session's listeners", calls - constant("lease.internal.client.call.FutureCall.SPARED_CALLS"),
                 internal("client.map.events.EventReader.POLL_NANOS"));
     }
 

@@ -201,7 +201,8 @@ public final class SessionCalls {
         public CompletableFuture<byte[]> park(String provider, byte[] request, boolean isUpdate, Duration timeout, long lingerNanos) {
             count(provider, request);
             CallClient client = hasStream && provider.equals(PARKING) ? parked : providers;
-            return new ParkedCall(provider, allocation, isUpdate, request, state, client).start(SystemClock.nanosOf(timeout), lingerNanos);
+            return new FutureCall(provider, allocation, isUpdate, request, state, client, null)
+                    .park(SystemClock.nanosOf(timeout), lingerNanos);
         }
 
         @Override
