@@ -79,7 +79,10 @@ final class DumpCommands {
     @Command(name = "restore", mixinStandardHelpOptions = true,
             description = {"Creates the structures of a dump.",
                 "It first checks the whole file, and that none of the names exists."})
-    static int restore(@Mixin Client io, @Parameters(paramLabel = "FILE", description = "a file that `dump` has written") Path file,
+    static int restore(@Mixin Client io,
+            @Parameters(index = "0", paramLabel = "FILE", description = "a file that `dump` has written") Path file,
+            @Parameters(index = "1..*", arity = "0..*", paramLabel = "NAME", description = "the structures to restore (default: all)")
+            @Nullable List<String> names,
             @Option(names = "--replicas", paramLabel = "N", description = "0 makes all volatile (default: as they were)")
             @Nullable Integer replicas,
             @Option(names = "--replace", description = "destroys the structures that have the same names") boolean replaces)
@@ -89,7 +92,7 @@ final class DumpCommands {
         return io.run(client -> {
             Progress progress = new Progress(io::note, System::nanoTime);
             Restorer restorer = new Restorer(client, InstantSource.system(), progress, Optional.ofNullable(replicas), replaces);
-            restorer.read(file);
+            restorer.readNamed(file, Objects.requireNonNullElse(names, List.of()));
             finish(io, progress, Map.of());
             return restorer.hasBrokenArena() ? ExitStatus.INCOMPLETE : ExitStatus.OK;
         });

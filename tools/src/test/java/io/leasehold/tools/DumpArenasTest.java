@@ -75,6 +75,23 @@ final class DumpArenasTest {
     }
 
     @Test
+    void aRestoreByNameTakesAnArenaWithAllItsParts_orWithNone() {
+        Path file = directory.resolve("dump");
+        fill(client, 100);
+        shell.ok("put", "map", "key", "old");
+        shell.ok("dump", file);
+        fill(client, 200);
+
+        shell.ok("restore", "--replace", file, "map");
+        assertHolds(client, 200);
+
+        shell.ok("put", "map", "key", "new");
+        shell.ok("restore", "--replace", file, "heap");
+        assertHolds(client, 100);
+        assertThat(shell.ok("get", "map", "key")).isEqualTo("new");
+    }
+
+    @Test
     void anArenaGoesFromANodeToACluster_replacesItselfThere_andComesBack() {
         Path file = directory.resolve("dump");
         fill(client, 100);

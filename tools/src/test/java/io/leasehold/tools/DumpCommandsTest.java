@@ -96,6 +96,24 @@ final class DumpCommandsTest {
     }
 
     @Test
+    void aRestoreOfNamedStructuresLeavesTheOthersAlone() {
+        Path file = directory.resolve("dump");
+        List.of("a", "b", "c", "d").forEach(name -> shell.ok("put", name, "key", "old"));
+        shell.ok("dump", file);
+        List.of("a", "c").forEach(name -> shell.ok("put", name, "key", "new"));
+        List.of("b", "d").forEach(client::destroyMap);
+
+        shell.fails(ExitStatus.ABSENT.code, "the dump has no structure 'e', and nothing has changed", "restore", file, "b", "e");
+        assertThat(client.describe("b")).isEmpty();
+
+        assertThat(shell.ok("restore", "--json", file, "b", "b")).isEqualTo("{\"structures\":1,\"items\":1,\"expired\":0}");
+        shell.ok("restore", "--replace", file, "c");
+
+        assertThat(List.of("a", "b", "c")).map(name -> shell.ok("get", name, "key")).containsExactly("new", "old", "old");
+        assertThat(client.describe("d")).isEmpty();
+    }
+
+    @Test
     void eachKindOfStructureArrivesAtAnotherNode() throws Exception {
         var map = client.map("map", Codec.INT, Codec.UTF_8).open();
         IntStream.range(0, 1100).forEach(key -> map.set(key, "v" + key));

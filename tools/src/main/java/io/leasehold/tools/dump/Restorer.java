@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.FluentIterable;
+import com.google.common.collect.ImmutableSet;
+import com.google.common.collect.Sets;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
@@ -63,6 +65,8 @@ public final class Restorer {
     /// These two are by the names of the unreplicated arenas. One without its checkpoint is left out, so that it replaces nothing.
     private final Map<String, ArenaRestore> arenas = new LinkedHashMap<>();
     private final Set<String> leftOut = new HashSet<>();
+    /// The names to restore, or none for all.
+    private Set<String> chosen = Set.of();
     private boolean hasBrokenArena;
     /// The names that were of volatile structures, and are of replicated ones now.
     private final Set<String> madeDurable = new HashSet<>();
@@ -84,8 +88,15 @@ public final class Restorer {
         });
     }
 
-    /// Restores a file. It reads that twice, so it first copies a pipe to a temporary file.
+    /// Restores a whole file.
     public void read(Path file) throws IOException {
+        readNamed(file, List.of());
+    }
+
+    /// Restores the named structures of a file, or all if there is no name. It reads the file twice, so it first copies a pipe to a
+    /// temporary file.
+    public void readNamed(Path file, List<String> names) throws IOException {
+        chosen = ImmutableSet.copyOf(names);
         if (Files.isRegularFile(file)) {
             read(file, file);
             return;
@@ -110,6 +121,7 @@ public final class Restorer {
                 throw new IOException(shown + " was not restored, and nothing has changed: " + e.getMessage(), e);
             }
             findArenas(outline);
+            requireChosen(outline);
             List<Item.Structure> structures = FluentIterable.from(outline).filter(Item.Structure.class).filter(one -> !isLeftOut(one))
                     .toList();
             // A look-up waits for a cluster that is still forming, which the list of members does not.
@@ -153,6 +165,7 @@ public final class Restorer {
                 });
             }
         }
+        arenas.keySet().removeIf(name -> !isChosen(name));
         arenas.forEach((name, arena) -> {
             if (arena.lacksCheckpoint(memories.keySet())) {
                 leftOut.add(name);
@@ -168,7 +181,31 @@ public final class Restorer {
     }
 
     private boolean isLeftOut(Item.Structure structure) {
-        return ofArenas.contains(structure) && leftOut.contains(arenaOf(structure).orElse(structure.name()));
+        return !isChosen(wholeOf(structure))
+                || (ofArenas.contains(structure) && leftOut.contains(arenaOf(structure).orElse(structure.name())));
+    }
+
+    /// The name by which the user chooses a structure, since the parts of an arena are of no use alone.
+    private String wholeOf(Item.Structure structure) {
+        return RemoteArena.ownerOfPart(structure.name()).filter(_ -> ofArenas.contains(structure)).orElse(structure.name());
+    }
+
+    private boolean isChosen(String name) {
+        return chosen.isEmpty() || chosen.contains(name);
+    }
+
+    /// A gap without a name may concern any structure.
+    private boolean concernsChosen(Item.Gap gap) {
+        return gap.name().isEmpty() || isChosen(gap.name()) || RemoteArena.ownerOfPart(gap.name()).filter(this::isChosen).isPresent();
+    }
+
+    private void requireChosen(List<Item> outline) {
+        Set<String> absent = Sets.difference(chosen, FluentIterable.from(outline).filter(Item.Structure.class).transform(this::wholeOf)
+                .toSet());
+        if (!absent.isEmpty()) {
+            throw NoSuchNameException.of("the dump has no structure '" + String.join("' or '", absent) + "', and nothing has changed",
+                    null);
+        }
     }
 
     private void finishArenas() {
@@ -260,7 +297,7 @@ public final class Restorer {
         if (item instanceof Item.Structure structure) {
             isSkipping = isLeftOut(structure);
         }
-        if (isSkipping && !(item instanceof Item.Gap)) {
+        if (item instanceof Item.Gap gap ? !concernsChosen(gap) : isSkipping) {
             return;
         }
         if (DumpedTokens.in(item).isEmpty()) {
