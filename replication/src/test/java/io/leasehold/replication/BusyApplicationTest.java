@@ -19,12 +19,11 @@ import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Jvm;
+import io.leasehold.testsupport.Owned;
 import io.leasehold.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -44,21 +43,14 @@ final class BusyApplicationTest {
 
     private final String member = "127.0.0.1:" + Ports.unused();
     private final String node = "127.0.0.1:" + Ports.unused();
-    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private final Owned owned = new Owned();
 
     @TempDir
     Path directory;
 
-    private <T extends AutoCloseable> T closing(T resource) {
-        opened.push(resource);
-        return resource;
-    }
-
     @AfterEach
-    void closeAll() throws Exception {
-        for (AutoCloseable resource : opened) {
-            resource.close();
-        }
+    void closeAll() {
+        owned.close();
     }
 
     private Process startBusy(Object... arguments) throws IOException {
@@ -66,7 +58,7 @@ final class BusyApplicationTest {
                 "-Djdk.virtualThreadScheduler.parallelism=" + BusyApplication.CARRIERS,
                 "-Djdk.virtualThreadScheduler.maxPoolSize=" + BusyApplication.CARRIERS).arguments(List.of(arguments)).builder()
                 .redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        closing(() -> application.destroyForcibly().onExit().join());
+        owned.add(() -> application.destroyForcibly().onExit().join());
         assertThat(application.inputReader().readLine()).isEqualTo("busy");
         return application;
     }
@@ -78,12 +70,12 @@ final class BusyApplicationTest {
 
     @Test
     void itKeepsItsLocksArenasClaimsAndSessions_onFewThreads() throws Exception {
-        closing(DurableNode.start(at(member, 0), directory, List.of(member)));
+        owned.add(DurableNode.start(at(member, 0), directory, List.of(member)));
         NodeOptions options = at(node, 0);
-        closing(MemoryNode.start(options.withTerms(LIFE, options.sessionTerm())));
+        owned.add(MemoryNode.start(options.withTerms(LIFE, options.sessionTerm())));
         Process application = startBusy(Scenario.HOLD, member, node);
-        Leasehold durable = closing(connect(member));
-        Leasehold single = closing(connect(node));
+        Leasehold durable = owned.add(connect(member));
+        Leasehold single = owned.add(connect(node));
 
         // The attempts together outlast the longest lease.
         assertThatThrownBy(durable.arena().named("arena").replicas(1).timeout(Duration.ofSeconds(8))::open)
@@ -99,20 +91,20 @@ final class BusyApplicationTest {
 
     @Test
     void itLearnsOfEachLoss_besideCallbacksThatBlock_andReconnects() throws Exception {
-        DurableNode durable = closing(DurableNode.start(at(member, 0), directory, List.of(member)));
-        MemoryNode single = closing(MemoryNode.start(at(node, 0)));
+        DurableNode durable = owned.add(DurableNode.start(at(member, 0), directory, List.of(member)));
+        MemoryNode single = owned.add(MemoryNode.start(at(node, 0)));
         Process application = startBusy(Scenario.LOSE, member, node);
 
         durable.close();
         single.close();
-        closing(MemoryNode.start(at(node, 0)));
+        owned.add(MemoryNode.start(at(node, 0)));
 
         proceed(application, "done");
     }
 
     @Test
     void itsAsynchronousAndBackgroundWorkNeedsNoCarrier() throws Exception {
-        closing(MemoryNode.start(at(node, 0)));
+        owned.add(MemoryNode.start(at(node, 0)));
 
         proceed(startBusy(Scenario.WORK, node), "done");
     }
@@ -129,7 +121,7 @@ final class BusyApplicationTest {
     void itsEmbeddedMembersFoundAClusterAndServeOthers() throws Exception {
         Process application = startBusy(Scenario.SERVE, directory, member, node);
         proceed(application, "serving");
-        Leasehold client = closing(connect(member + "," + node));
+        Leasehold client = owned.add(connect(member + "," + node));
         Await.until(PATIENCE, "both have joined", () -> activeMembers(client) == 2);
 
         RemoteHashMap<Integer, Integer> map = client.map("map", Codec.INT, Codec.INT).timeout(PATIENCE).replicas(2).partitions(1).open();
@@ -138,7 +130,7 @@ final class BusyApplicationTest {
         lock.lock();
 
         assertThat(map.get(1)).isEqualTo(2);
-        assertThat(closing(connect(node)).lock("lock").tryLock(2, TimeUnit.SECONDS)).isFalse();
+        assertThat(owned.add(connect(node)).lock("lock").tryLock(2, TimeUnit.SECONDS)).isFalse();
         lock.unlock();
         proceed(application, "done");
     }

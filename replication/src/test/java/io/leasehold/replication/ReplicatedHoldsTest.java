@@ -1,5 +1,8 @@
 package io.leasehold.replication;
 
+import static io.leasehold.structures.LockSteps.acquired;
+import static io.leasehold.structures.LockSteps.tokenOfOneHold;
+import static io.leasehold.structures.LockSteps.waiter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -64,25 +67,6 @@ final class ReplicatedHoldsTest {
 
     private static Leasehold patient(TestCluster cluster) {
         return cluster.client(cluster.list(), builder -> builder.holdTerm(HOUR));
-    }
-
-    private static RemoteLock acquired(Leasehold client, String name) {
-        RemoteLock lock = client.lock(name);
-        assertThat(lock.tryLock()).isTrue();
-        return lock;
-    }
-
-    private static long tokenOfOneHold(RemoteLock lock) {
-        lock.lock();
-        try {
-            return lock.token();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private static CompletableFuture<Long> waiter(RemoteLock lock) {
-        return CompletableFuture.supplyAsync(() -> tokenOfOneHold(lock), Thread.ofVirtual()::start);
     }
 
     private static void awaitClaims(TestCluster cluster, long count) {

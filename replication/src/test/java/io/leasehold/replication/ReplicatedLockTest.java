@@ -1,5 +1,8 @@
 package io.leasehold.replication;
 
+import static io.leasehold.structures.LockSteps.acquired;
+import static io.leasehold.structures.LockSteps.tokenOfOneHold;
+import static io.leasehold.structures.LockSteps.waiter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -20,16 +23,17 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
+import io.leasehold.structures.LockSteps;
 import io.leasehold.structures.RemoteLock;
 import io.leasehold.structures.StructureInfo;
 import io.leasehold.structures.internal.client.cluster.Peers;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Owned;
 import io.leasehold.testsupport.Ports;
 import io.leasehold.testsupport.Relay;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -50,42 +54,16 @@ final class ReplicatedLockTest {
 
     @TempDir
     private Path root;
-    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final Owned owned = new Owned();
 
     @AfterEach
-    void close() throws Exception {
-        for (AutoCloseable each : opened.reversed()) {
-            each.close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        opened.add(resource);
-        return resource;
+    void close() {
+        owned.close();
     }
 
     /// A client whose session is with one address alone.
     private Leasehold at(String address) {
-        return own(Leasehold.on(own(Session.connect(address, TCP))));
-    }
-
-    private static RemoteLock acquired(Leasehold client, String name) {
-        RemoteLock lock = client.lock(name);
-        assertThat(lock.tryLock()).isTrue();
-        return lock;
-    }
-
-    private static long tokenOfOneHold(RemoteLock lock) {
-        lock.lock();
-        try {
-            return lock.token();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private static CompletableFuture<Long> waiter(RemoteLock lock) {
-        return CompletableFuture.supplyAsync(() -> tokenOfOneHold(lock), Thread.ofVirtual()::start);
+        return owned.add(Leasehold.on(owned.add(Session.connect(address, TCP))));
     }
 
     private static void assertLost(RemoteLock lock) {
@@ -96,7 +74,7 @@ final class ReplicatedLockTest {
 
     @Test
     void allAddressesLeadToOneLock_whichOutlivesItsLeader() throws Exception {
-        TestCluster cluster = own(TestCluster.durable(root, 3).startAll());
+        TestCluster cluster = owned.add(TestCluster.durable(root, 3).startAll());
         Leasehold client = cluster.connect();
         RemoteLock lock = acquired(client, "report");
         long token = lock.token();
@@ -105,7 +83,7 @@ final class ReplicatedLockTest {
         assertThat(client.list()).singleElement().hasToString("lock 'report'").returns(3, StructureInfo::replicas);
         cluster.stop(Replicas.leader(client, 0));
         assertThat(others).noneMatch(RemoteLock::tryLock);
-        List<CompletableFuture<Long>> waiters = others.stream().map(ReplicatedLockTest::waiter).toList();
+        List<CompletableFuture<Long>> waiters = others.stream().map(LockSteps::waiter).toList();
         lock.unlock();
         assertThat(waiters).map(CompletableFuture::join).doesNotHaveDuplicates().allMatch(next -> next > token);
     }
@@ -113,7 +91,8 @@ final class ReplicatedLockTest {
     @Test
     void thePolicyGuardsEachLock_andDestroyingOrClosingEndsAHold() throws Exception {
         Path policy = Files.writeString(root.resolve("policy"), "ops admin *\nshop write lock/shop-*\nshop quota leases=2\n");
-        TestCluster cluster = own(TestCluster.durable(root, 1).options(usual -> usual.withPolicy(PolicyFile.read(policy))).startAll());
+        TestCluster cluster = owned.add(TestCluster.durable(root, 1).options(usual -> usual.withPolicy(PolicyFile.read(policy)))
+                .startAll());
         Leasehold ops = cluster.connect(TCP.withPrincipal("ops"));
         Leasehold shop = cluster.connect(TCP.withPrincipal("shop"));
         RemoteLock secret = acquired(ops, "secret");
@@ -143,10 +122,10 @@ final class ReplicatedLockTest {
     @Tag("long")
     void aHolderThatIsCutOffLosesTheLockBeforeAWaiterGetsIt() throws Exception {
         int port = Ports.unused();
-        Relay relay = own(new Relay(port));
+        Relay relay = owned.add(new Relay(port));
         NodeOptions options = NodeOptions.ofMemory(64 << 20);
         // The holder would go round the relay if the catalogue had the node's own address.
-        own(DurableNode.start(options.withDevice(options.device().withAddress("127.0.0.1", port)), root, List.of(relay.address())));
+        owned.add(DurableNode.start(options.withDevice(options.device().withAddress("127.0.0.1", port)), root, List.of(relay.address())));
         Leasehold other = at("127.0.0.1:" + port);
         Peers peers = Replicas.raw(other.session()).peers();
         Await.until(LONG, "the node has joined", () -> peers.describe(0, LONG).flatMap(status -> status.layout().member(0))
@@ -162,7 +141,7 @@ final class ReplicatedLockTest {
     @Test
     @Tag("long")
     void aWaitCanBeInterrupted_andAHandleFindsAClusterThatWasFoundedAnew() throws Exception {
-        TestCluster cluster = own(TestCluster.durable(root, 1).startAll());
+        TestCluster cluster = owned.add(TestCluster.durable(root, 1).startAll());
         RemoteLock lock = cluster.connect().lock("report");
         long token = tokenOfOneHold(lock);
         cluster.stop(0);
@@ -179,7 +158,7 @@ final class ReplicatedLockTest {
     @Test
     @Tag("long")
     void aHoldOutlastsAllFirstMembers() throws Exception {
-        TestCluster cluster = own(TestCluster.durable(root, 3).startAll());
+        TestCluster cluster = owned.add(TestCluster.durable(root, 3).startAll());
         RemoteLock lock = acquired(cluster.connect(), "report");
         long token = lock.token();
         CompletableFuture<Long> next = waiter(at(cluster.addresses().getFirst()).lock("report"));
@@ -200,7 +179,7 @@ final class ReplicatedLockTest {
     @Test
     @Tag("long")
     void anUnreplicatedHoldEndsBeforeTheFirstReplicatedOneBegins() throws Exception {
-        TestCluster cluster = own(TestCluster.durable(root, 3).startAll());
+        TestCluster cluster = owned.add(TestCluster.durable(root, 3).startAll());
         Leasehold client = cluster.connect();
         client.members().replicateLocks(false);
         cluster.stop(2);

@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import static io.leasehold.structures.Deployments.as;
+import static io.leasehold.structures.Deployments.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -40,14 +42,6 @@ final class RemoteElectionTest {
     @TempDir
     private Path root;
 
-    private TestCluster cluster(String kind) {
-        return kind.equals("durable") ? TestCluster.durable(root, 1) : TestCluster.inMemory(kind.equals("alone") ? 1 : 2);
-    }
-
-    private static Leasehold as(TestCluster cluster, String principal) {
-        return cluster.connect(SessionOptions.defaults().withPrincipal(principal));
-    }
-
     private static RemoteElection<String> open(Leasehold client) {
         return client.election("e", Codec.UTF_8).open();
     }
@@ -69,7 +63,7 @@ final class RemoteElectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "cluster", "durable"})
     void theOldestLeads_andAllSeeTheSameViews(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             List<ElectionView<String>> views = follow(open(cluster.connect()));
             ElectionView<String> _ = awaitView(views);
             Leasehold closing = cluster.connect();
@@ -105,7 +99,7 @@ final class RemoteElectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "cluster", "durable"})
     void aDestroyedLeaderGivesUpBeforeItsSuccessorBegins_andMayJoinAgain(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             Leasehold client = cluster.connect();
             Participant a = cluster.connect().election("e", Codec.UTF_8).rejoinWhenLost().open().join("a");
             Participant b = open(client).join("b");
@@ -129,7 +123,7 @@ final class RemoteElectionTest {
     @Tag("system")
     @Test
     void cutOffParticipantsAreTold_andTheLeaderGivesUpBeforeItsSuccessorBegins() throws Exception {
-        try (TestCluster cluster = cluster("alone").startAll(); Relay relay = new Relay(cluster.node(0).port())) {
+        try (TestCluster cluster = cluster("alone", root).startAll(); Relay relay = new Relay(cluster.node(0).port())) {
             RemoteElection<String> far = open(cluster.client(relay.address(), builder -> builder
                     .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP)))));
             Participant a = far.join("a");
@@ -175,7 +169,7 @@ final class RemoteElectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "durable"})
     void viewsAndTokensGrowThroughARestartOrARestore(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             if (kind.equals("durable")) {
                 open(cluster.connect()).join("early").close();
                 cluster.backUp();
@@ -256,7 +250,7 @@ final class RemoteElectionTest {
     @Tag("system")
     @Test
     void theLeaderOfALoneNodeGivesUpBeforeItsClusterHasOne() throws Exception {
-        try (TestCluster cluster = cluster("cluster").startAll()) {
+        try (TestCluster cluster = cluster("cluster", root).startAll()) {
             RemoteElection<String> lone = open(cluster.client(1));
             Participant a = lone.join("a");
             List<ElectionView<String>> views = follow(lone);
@@ -277,7 +271,7 @@ final class RemoteElectionTest {
         AtomicReference<AccessPolicy> rules = new AtomicReference<>(PolicyFile.read(file));
         AccessPolicy policy = (principal, target, rights) -> !target.name().startsWith("election/")
                 || rules.get().allows(principal, target, rights);
-        try (TestCluster cluster = cluster(kind).options(usual -> usual.withPolicy(policy)).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).options(usual -> usual.withPolicy(policy)).startAll()) {
             RemoteElection<String> observed = open(as(cluster, "reader"));
             List<ElectionView<String>> views = follow(observed);
             assertThatThrownBy(() -> observed.join("x")).isInstanceOf(AccessDeniedException.class).hasMessageContaining("election/e");
@@ -295,7 +289,7 @@ final class RemoteElectionTest {
 
     @Test
     void participantsAndValuesHaveLimits() {
-        try (TestCluster cluster = cluster("alone").startAll()) {
+        try (TestCluster cluster = cluster("alone", root).startAll()) {
             RemoteElection<String> election = open(cluster.connect());
             assertThatIllegalArgumentException().isThrownBy(() -> election.join("v".repeat(1025)));
             for (int i = 0; i < 1024; i++) {

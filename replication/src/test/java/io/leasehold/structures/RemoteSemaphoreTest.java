@@ -1,5 +1,7 @@
 package io.leasehold.structures;
 
+import static io.leasehold.structures.Deployments.as;
+import static io.leasehold.structures.Deployments.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,7 +12,6 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.Quota;
-import io.leasehold.lease.SessionOptions;
 import io.leasehold.lease.internal.signals.Limit;
 import io.leasehold.lease.internal.signals.LimitUsage;
 import io.leasehold.rig.TestCluster;
@@ -39,14 +40,6 @@ final class RemoteSemaphoreTest {
     @TempDir
     private Path root;
 
-    private TestCluster cluster(String kind) {
-        return kind.equals("durable") ? TestCluster.durable(root, 1) : TestCluster.inMemory(kind.equals("alone") ? 1 : 2);
-    }
-
-    private static Leasehold as(TestCluster cluster, String principal) {
-        return cluster.connect(SessionOptions.defaults().withPrincipal(principal));
-    }
-
     private static RemoteSemaphore open(Leasehold client, int permits) {
         return client.semaphore("s").permits(permits).open();
     }
@@ -68,7 +61,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "cluster", "durable"})
     void noMoreHoldThanItHasPermits_andASecondCloseCreatesNone(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             Leasehold client = cluster.connect();
             RemoteSemaphore one = open(client, 2);
             RemoteSemaphore other = open(cluster.client(0), 2);
@@ -95,7 +88,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "cluster", "durable"})
     void theWaitersOfOneHandleAreServedInOrder_andAClosingClientFreesAll(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             Leasehold closing = cluster.connect();
             RemoteSemaphore closed = open(closing, 2);
             List<Permit> held = List.of(closed.acquire(), closed.acquire());
@@ -124,7 +117,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "durable"})
     void pendingFuturesTakeNoThreads_andAreServedInTheOrderOfTheirCalls(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             Leasehold client = cluster.connect();
             RemoteSemaphore semaphore = open(client, 1);
             Permit held = semaphore.acquire();
@@ -151,7 +144,7 @@ final class RemoteSemaphoreTest {
 
     @Test
     void futuresWithoutTimeGetFreePermits_andABlockingStageHoldsUpNoOther() throws Exception {
-        try (TestCluster cluster = cluster("alone").startAll()) {
+        try (TestCluster cluster = cluster("alone", root).startAll()) {
             AsyncRemoteSemaphore wide = open(cluster.connect(), 20).async();
             List<CompletableFuture<Permit>> tries = Stream.generate(() -> wide.tryAcquire(Duration.ZERO)).limit(20).toList();
             assertThat(tries).map(CompletableFuture::join).doesNotContainNull();
@@ -167,7 +160,7 @@ final class RemoteSemaphoreTest {
 
     @Test
     void pendingFuturesHaveALimit_andFailTogetherInAnOutage() throws Exception {
-        try (TestCluster cluster = cluster("alone").startAll()) {
+        try (TestCluster cluster = cluster("alone", root).startAll()) {
             Permit _ = open(cluster.connect(), 1).acquire();
             AsyncRemoteSemaphore async = cluster.connect().semaphore("s").permits(1).timeout(Duration.ofMillis(300)).open().async();
             List<CompletableFuture<Permit>> pending = Stream.generate(async::acquire).limit(16_384).toList();
@@ -185,7 +178,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "durable"})
     void theLeastCountOfAnyHolderApplies(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             RemoteSemaphore old = open(cluster.connect(), 2);
             RemoteSemaphore wider = open(cluster.connect(), 3);
             Permit narrow = old.acquire();
@@ -204,7 +197,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "durable"})
     void anInterruptOrACancellationLeaksNoPermit_evenIfItRacesWithTheGrant(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             RemoteSemaphore semaphore = open(cluster.connect(), 1);
             for (int round = 0; round < 4; round++) {
                 Permit held = semaphore.acquire();
@@ -230,7 +223,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "durable"})
     void aPermitOutlastsAReconnect_andThatOfASilentClientReturnsAfterItHasGivenUp(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind)) {
+        try (TestCluster cluster = cluster(kind, root)) {
             Relay relay = cluster.node(0).advertiseRelay();
             cluster.startAll();
             RemoteSemaphore semaphore = open(cluster.connect(), 2);
@@ -252,7 +245,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "cluster", "durable"})
     void itIsListedWhileItIsUsed_andADestroyTellsTheHoldersBeforeTheNextBegins(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).startAll()) {
             Leasehold client = cluster.connect();
             RemoteSemaphore semaphore = open(client, 1);
             assertThat(client.list()).isEmpty();
@@ -277,7 +270,7 @@ final class RemoteSemaphoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"alone", "durable"})
     void theMetersCountPermitsWaitersAndParticipants_untilTheyEnd(String kind) throws Exception {
-        try (TestCluster cluster = cluster(kind).options(usual -> usual.withPolicy(new AccessPolicy() {
+        try (TestCluster cluster = cluster(kind, root).options(usual -> usual.withPolicy(new AccessPolicy() {
             @Override
             public boolean allows(String principal, Target target, Set<AccessRight> rights) {
                 return true;
@@ -324,7 +317,7 @@ final class RemoteSemaphoreTest {
                 return principal.equals("shop") ? new Quota(Long.MAX_VALUE, 100, 2) : Quota.UNLIMITED;
             }
         };
-        try (TestCluster cluster = cluster(kind).options(usual -> usual.withPolicy(policy)).startAll()) {
+        try (TestCluster cluster = cluster(kind, root).options(usual -> usual.withPolicy(policy)).startAll()) {
             Leasehold shop = as(cluster, "shop");
             RemoteSemaphore semaphore = open(shop, 5);
             Permit _ = semaphore.acquire();

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import static io.leasehold.structures.LockSteps.tokenOfOneHold;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,6 +19,7 @@ import io.leasehold.rdma.DeviceOptions;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestEntryPoints;
 import io.leasehold.testkit.Await;
+import io.leasehold.testsupport.Owned;
 import io.leasehold.testsupport.Relay;
 import io.leasehold.testsupport.Tier;
 import java.io.IOException;
@@ -52,41 +54,25 @@ final class RemoteLockTest {
     private static final NodeOptions NODE = NodeOptions.ofMemory(16 << 20);
     private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
 
-    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final Owned owned = new Owned();
     private final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
     @AfterEach
-    void close() throws Exception {
+    void close() {
         threads.shutdownNow();
-        for (AutoCloseable each : opened.reversed()) {
-            each.close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        opened.add(resource);
-        return resource;
+        owned.close();
     }
 
     private String start(NodeOptions options) {
-        return "127.0.0.1:" + own(MemoryNode.start(options)).address().port();
+        return "127.0.0.1:" + owned.add(MemoryNode.start(options)).address().port();
     }
 
     private Relay relayTo(String node) throws IOException {
-        return own(new Relay(Integer.parseInt(node.substring(node.indexOf(':') + 1))));
+        return owned.add(new Relay(Integer.parseInt(node.substring(node.indexOf(':') + 1))));
     }
 
     private Leasehold connect(String nodes) {
-        return own(Leasehold.builder().nodes(nodes).options(TCP).connect());
-    }
-
-    private static long tokenOfOneHold(RemoteLock lock) {
-        lock.lock();
-        try {
-            return lock.token();
-        } finally {
-            lock.unlock();
-        }
+        return owned.add(Leasehold.builder().nodes(nodes).options(TCP).connect());
     }
 
     private static RemoteLock acquired(Leasehold client) {
@@ -257,21 +243,21 @@ final class RemoteLockTest {
 
     @Test
     void aRestartOfTheNodeEndsTheHold_andTokensGoOnIncreasing() throws Exception {
-        MemoryNode node = own(MemoryNode.start(NODE));
+        MemoryNode node = owned.add(MemoryNode.start(NODE));
         int port = node.address().port();
         RemoteLock lock = acquired(connect("127.0.0.1:" + port));
         long token = lock.token();
         node.close();
         assertLost(lock);
         Future<Long> next = threads.submit(() -> tokenOfOneHold(lock));
-        own(MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast()));
+        owned.add(MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast()));
         assertThat(next.get()).isGreaterThan(token);
     }
 
     /// Node 0 forgets all names of a cluster when it restarts, and another client then creates the lock anew.
     @Test
     void theEndOfAClustersFirstNodeEndsEachHold() throws Exception {
-        MemoryNode first = own(MemoryNode.start(NODE));
+        MemoryNode first = owned.add(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + first.address().port() + "," + start(NODE.withNode(1)));
         List<RemoteLock> locks = IntStream.range(0, 8).mapToObj(number -> client.lock("lock" + number)).toList();
         locks.forEach(RemoteLock::lock);
@@ -306,7 +292,7 @@ final class RemoteLockTest {
     @ValueSource(booleans = {false, true})
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // The long tier takes more locks than a node has names.
     void anUnusedLockTakesNothing_andItsTokensGrowWhateverTheClocksSay(boolean isCluster) {
-        MemoryNode node = own(MemoryNode.start(NODE));
+        MemoryNode node = owned.add(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + node.address().port() + (isCluster ? "," + start(NODE.withNode(1)) : ""));
         RemoteLock held = acquired(client);
         long first = tokenOfOneHold(client.lock("order"));
@@ -322,21 +308,21 @@ final class RemoteLockTest {
 
     @Test
     void aClientWhoseClockIsAheadDoesNotMakeTokensGoBackAtARestart() {
-        MemoryNode node = own(MemoryNode.start(NODE));
+        MemoryNode node = owned.add(MemoryNode.start(NODE));
         int port = node.address().port();
         Leasehold client = connect("127.0.0.1:" + port);
         tokenOfOneHold(client.lock("lock"));
         long token = tokenOfOneHold(lockAt(client, "lock", Duration.ofDays(1)));
 
         node.close();
-        own(MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast()));
+        owned.add(MemoryNode.start(NODE.withDevice(NODE.device().withAddress("127.0.0.1", port)), withoutPast()));
 
         assertThat(tokenOfOneHold(connect("127.0.0.1:" + port).lock("lock"))).isGreaterThan(token);
     }
 
     @Test
     void theNodeKeepsATokenFromTheFuture_andMemoryThatOnlyLooksLikeOne() {
-        MemoryNode node = own(MemoryNode.start(NODE));
+        MemoryNode node = owned.add(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + node.address().port());
         client.session().openOrCreate("lock/own", 128);
         // Only the first holder at a node is believed against the node's clock.
@@ -351,7 +337,7 @@ final class RemoteLockTest {
 
     @Test
     void aNameThatAClusterHasNoRoomForLeavesNoEntry() {
-        MemoryNode node = own(MemoryNode.start(NODE));
+        MemoryNode node = owned.add(MemoryNode.start(NODE));
         Leasehold client = connect("127.0.0.1:" + node.address().port() + "," + start(NODE.withNode(1)));
         assertThatThrownBy(() -> client.session().openOrCreate("large", 1 << 30)).isInstanceOf(CapacityException.class);
         awaitNames(node, 0);
@@ -360,16 +346,16 @@ final class RemoteLockTest {
     @Test
     void tryLockGetsALockThatTheNodeFreesBetweenTheLookUpAndTheLease() throws Exception {
         AtomicReference<Relay> toHold = new AtomicReference<>();
-        MemoryNode node = own(MemoryNode.start(NODE.withPolicy((principal, _, _) -> {
+        MemoryNode node = owned.add(MemoryNode.start(NODE.withPolicy((principal, _, _) -> {
             Optional.ofNullable(principal.equals("late") ? toHold.getAndSet(null) : null).ifPresent(Relay::hold);
             return true;
         })));
         String address = "127.0.0.1:" + node.address().port();
-        RemoteLock held = own(Leasehold.leasingLocks(connect(address).session())).lock("lock");
+        RemoteLock held = owned.add(Leasehold.leasingLocks(connect(address).session())).lock("lock");
         assertThat(held.tryLock()).isTrue();
         Relay relay = relayTo(address);
-        Leasehold far = own(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect());
-        RemoteLock late = own(Leasehold.leasingLocks(far.session())).lock("lock");
+        Leasehold far = owned.add(Leasehold.builder().nodes(relay.address()).options(TCP).principal("late").connect());
+        RemoteLock late = owned.add(Leasehold.leasingLocks(far.session())).lock("lock");
         toHold.set(relay);
         Future<Boolean> attempt = threads.submit(() -> late.tryLock());
         Await.until(LONG, "the node has looked the name up", () -> toHold.get() == null);
@@ -406,7 +392,7 @@ final class RemoteLockTest {
         List<String> warnings = new CopyOnWriteArrayList<>();
         java.util.logging.Logger log = java.util.logging.Logger.getLogger(RemoteLock.class.getName());
         log.setFilter(entry -> !warnings.add(new java.util.logging.SimpleFormatter().formatMessage(entry)));
-        own(() -> log.setFilter(null));
+        owned.add(() -> log.setFilter(null));
         CompletableFuture<CompletableFuture<Void>> lost = new CompletableFuture<>();
         Thread.ofPlatform().name("careless").start(() -> {
             client.lock("kept").lock();

@@ -1,5 +1,6 @@
 package io.leasehold.structures;
 
+import static io.leasehold.structures.LockSteps.tokenOfOneHold;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +28,7 @@ import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.LockStep;
+import io.leasehold.testsupport.Owned;
 import io.leasehold.testsupport.Relay;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -60,24 +62,19 @@ final class VolatileHoldsTest {
     private static final NodeOptions NODE = NodeOptions.ofMemory(16 << 20);
     private static final SessionOptions TCP = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP));
 
-    private final List<AutoCloseable> opened = new ArrayList<>();
+    private final Owned owned = new Owned();
+    private final List<MemoryNode> started = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
     @AfterEach
-    void close() throws Exception {
+    void close() {
         threads.shutdownNow();
-        for (AutoCloseable each : opened.reversed()) {
-            each.close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        opened.add(resource);
-        return resource;
+        owned.close();
     }
 
     private int start(NodeOptions options) {
-        return own(MemoryNode.start(options)).address().port();
+        started.add(owned.add(MemoryNode.start(options)));
+        return started.getLast().address().port();
     }
 
     private String startNodes(boolean isCluster) {
@@ -85,14 +82,7 @@ final class VolatileHoldsTest {
     }
 
     private Leasehold connect(String nodes, String principal) {
-        return own(Leasehold.builder().nodes(nodes).options(TCP).principal(principal).connect());
-    }
-
-    private static long tokenOfOneHold(RemoteLock lock) {
-        lock.lock();
-        long token = lock.token();
-        lock.unlock();
-        return token;
+        return owned.add(Leasehold.builder().nodes(nodes).options(TCP).principal(principal).connect());
     }
 
     /// Takes the lock "l" as a client of 0.5.0 does.
@@ -135,9 +125,9 @@ final class VolatileHoldsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aHoldOutlastsItsConnection_andItsSession(boolean endsSession) throws Exception {
-        MemoryNode node = own(MemoryNode.start(endsSession ? NODE.withTerms(NODE.maxTerm(), Duration.ofSeconds(1)) : NODE));
-        Relay relay = own(new Relay(node.address().port()));
-        RemoteLock lock = own(Leasehold.builder().nodes(relay.address()).options(TCP).holdTerm(LONG).connect()).lock("l");
+        MemoryNode node = owned.add(MemoryNode.start(endsSession ? NODE.withTerms(NODE.maxTerm(), Duration.ofSeconds(1)) : NODE));
+        Relay relay = owned.add(new Relay(node.address().port()));
+        RemoteLock lock = owned.add(Leasehold.builder().nodes(relay.address()).options(TCP).holdTerm(LONG).connect()).lock("l");
         lock.lock();
         long token = lock.token();
 
@@ -156,9 +146,9 @@ final class VolatileHoldsTest {
     @Test
     void aHolderWithALongTermGivesUpAsSoonAsItsNodeHasEnded() {
         Duration term = Duration.ofHours(1);
-        MemoryNode node = own(MemoryNode.start(NODE.withTerms(term, NODE.sessionTerm())));
+        MemoryNode node = owned.add(MemoryNode.start(NODE.withTerms(term, NODE.sessionTerm())));
         RemoteLock lock =
-                own(Leasehold.builder().nodes("127.0.0.1:" + node.address().port()).options(TCP).holdTerm(term).connect()).lock("l");
+                owned.add(Leasehold.builder().nodes("127.0.0.1:" + node.address().port()).options(TCP).holdTerm(term).connect()).lock("l");
         lock.lock();
 
         node.close();
@@ -169,7 +159,7 @@ final class VolatileHoldsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void eachStepTakesOneRoundTrip(boolean isCluster) throws Exception {
-        LockStep steps = own(isCluster ? new LockStep(start(NODE), start(NODE.withNode(1))) : new LockStep(start(NODE)));
+        LockStep steps = owned.add(isCluster ? new LockStep(start(NODE), start(NODE.withNode(1))) : new LockStep(start(NODE)));
         Leasehold client = connect(steps.list(), "shop");
         RemoteLock held = client.lockBuilder("held").open();
         held.lock();
@@ -182,7 +172,7 @@ final class VolatileHoldsTest {
 
     @Test
     void aLockOfAClusterTakesOneRoundTripAfterARest() throws Exception {
-        LockStep steps = own(new LockStep(start(NODE), start(NODE.withNode(1)), start(NODE.withNode(2))));
+        LockStep steps = owned.add(new LockStep(start(NODE), start(NODE.withNode(1)), start(NODE.withNode(2))));
         Leasehold client = connect(steps.list(), "shop");
         RemoteLock lock = client.lock("l");
         client.lockBuilder("held").open().lock();
@@ -198,14 +188,14 @@ final class VolatileHoldsTest {
     /// The local link has no streams, so its calls take a queue pair as those on a card do.
     @Test
     void holdsAndWatchesWorkOnQueuePairs_andAHandOverNeedsNoRequestOfTheWaiter() throws Exception {
-        MemoryNode node = own(MemoryNode.start(NODE));
+        MemoryNode node = owned.add(MemoryNode.start(NODE));
         SessionOptions local = SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.LOCAL));
-        Session far = own(Session.connect(node.address(), local));
+        Session far = owned.add(Session.connect(node.address(), local));
         assertThat(far.holds(false, far.epoch()).hasStream()).isFalse();
-        RemoteLock held = RemoteLock.open(own(Session.connect(node.address(), local)), "l");
+        RemoteLock held = RemoteLock.open(owned.add(Session.connect(node.address(), local)), "l");
         RemoteLock awaited = RemoteLock.open(far, "l");
         ExecutorService waiter = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
-        own(waiter::shutdownNow);
+        owned.add(waiter::shutdownNow);
 
         // A renewal or a heartbeat may fall into a hand-over.
         long fewest = Long.MAX_VALUE;
@@ -253,7 +243,7 @@ final class VolatileHoldsTest {
 
         lock.lock();
         long token = lock.token();
-        assertThat(opened).filteredOn(MemoryNode.class::isInstance).allMatch(node -> ((MemoryNode) node).counts().leases() == 0);
+        assertThat(started).allMatch(node -> node.counts().leases() == 0);
         assertThat(lease.get()).isEmpty();
         assertThat(tokenOfOneHold(client.lock("x"))).isPositive();
         lock.unlock();
@@ -268,12 +258,12 @@ final class VolatileHoldsTest {
     @Test
     void aHandOverTakesOneMessage() throws Exception {
         int port = start(NODE);
-        LockStep steps = own(new LockStep(port));
+        LockStep steps = owned.add(new LockStep(port));
         RemoteLock near = connect("127.0.0.1:" + port, "near").lock("l");
         Leasehold far = connect(steps.list(), "far");
-        ExecutorService holder = own(Executors.newSingleThreadExecutor());
+        ExecutorService holder = owned.add(Executors.newSingleThreadExecutor());
         ExecutorService waiter = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
-        own(waiter::shutdownNow);
+        owned.add(waiter::shutdownNow);
         RemoteLock awaited = far.lock("l");
         AtomicReference<Future<?>> wait = new AtomicReference<>();
 
@@ -352,7 +342,7 @@ final class VolatileHoldsTest {
     void aPrincipalThatLosesItsRightLosesItsHold_andHearsOfItBeforeItsSuccessorStarts() throws Exception {
         Set<String> withdrawn = ConcurrentHashMap.newKeySet();
         String node = "127.0.0.1:" + start(NODE.withPolicy((principal, _, _) -> !withdrawn.contains(principal)));
-        RemoteLock lock = own(Leasehold.builder().nodes(node).options(TCP).principal("shop").connect()).lock("l");
+        RemoteLock lock = owned.add(Leasehold.builder().nodes(node).options(TCP).principal("shop").connect()).lock("l");
         lock.lock();
         CompletableFuture<Void> lost = lock.whenLost();
 

@@ -13,12 +13,11 @@ import io.leasehold.rdma.Link;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
+import io.leasehold.testsupport.Owned;
 import io.leasehold.testsupport.Relay;
 import jakarta.persistence.LockModeType;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -51,7 +50,7 @@ class RegionFactoryTest implements RunSeed.Reported {
     private static final Function<Session, Long> FIND = RegionFactoryTest::find;
     private static final Function<Session, Long> QUERY = RegionFactoryTest::query;
 
-    private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private final Owned owned = new Owned();
     private final AtomicLong clock = new AtomicLong();
     private MemoryNode node;
     private SessionFactory a;
@@ -59,7 +58,7 @@ class RegionFactoryTest implements RunSeed.Reported {
 
     @BeforeEach
     void start() {
-        node = own(MemoryNode.start(NodeOptions.ofMemory(64 << 20)));
+        node = owned.add(MemoryNode.start(NodeOptions.ofMemory(64 << 20)));
         a = factory(Map.of("hibernate.hbm2ddl.auto", "create"));
         b = factory(Map.of("hibernate.cache.region.factory_class",
                 new LeaseholdRegionFactory(new SharedLog.Sources(clock::get, new Random(RunSeed.value())::nextLong))));
@@ -82,11 +81,6 @@ class RegionFactoryTest implements RunSeed.Reported {
         return stock;
     }
 
-    private <T extends AutoCloseable> T own(T resource) {
-        open.push(resource);
-        return resource;
-    }
-
     private SessionFactory factory(Map<String, Object> settings, Class<?>... more) {
         Configuration configuration = new Configuration().addAnnotatedClasses(Stock.class, Rate.class).addAnnotatedClasses(more);
         configuration.getProperties().putAll(Map.of(
@@ -95,14 +89,12 @@ class RegionFactoryTest implements RunSeed.Reported {
                 "hibernate.generate_statistics", "true", "hibernate.session.events.log", "false",
                 "hibernate.leasehold.nodes", node.address().toString(), "hibernate.leasehold.timeout", "30s"));
         configuration.getProperties().putAll(settings);
-        return own(configuration.buildSessionFactory());
+        return owned.add(configuration.buildSessionFactory());
     }
 
     @AfterEach
-    void stop() throws Exception {
-        for (AutoCloseable resource : open) {
-            resource.close();
-        }
+    void stop() {
+        owned.close();
     }
 
     /// Reads until the cache alone answers. Each answer must be the expected one.
@@ -213,7 +205,7 @@ class RegionFactoryTest implements RunSeed.Reported {
     @Test
     void aProcessThatDiesAfterItsCommitLeavesNoOldState_andItsHoldLapses() {
         assertBothCache(0);
-        Session dying = own(a.openSession());
+        Session dying = owned.add(a.openSession());
         dying.beginTransaction();
         dying.find(Stock.class, 0L).amount = 1;
         dying.flush();
@@ -241,8 +233,8 @@ class RegionFactoryTest implements RunSeed.Reported {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aChangeDuringAnOutageIsRefused_orEvictsWhenTheNodeReturns(boolean isStrict) throws IOException {
-        Relay relay = own(new Relay(node.address().port()));
-        Leasehold client = own(Leasehold.builder().nodes(relay.address())
+        Relay relay = owned.add(new Relay(node.address().port()));
+        Leasehold client = owned.add(Leasehold.builder().nodes(relay.address())
                 .options(SessionOptions.defaults().withDevice(DeviceOptions.soft().withLinks(Link.TCP))).connect());
         SessionFactory remote = factory(Map.of("hibernate.leasehold.client", client, "hibernate.leasehold.timeout", "1s",
                 "hibernate.leasehold.strict", "" + isStrict));

@@ -16,15 +16,14 @@ import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Memcached;
+import io.leasehold.testsupport.Owned;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -43,36 +42,29 @@ final class LargeMixedClusterTest {
     private static final int NODES = 20;
     private static final Duration WAIT = Duration.ofSeconds(30);
 
-    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
-
-    private <T extends AutoCloseable> T closing(T resource) {
-        opened.push(resource);
-        return resource;
-    }
+    private final Owned owned = new Owned();
 
     @AfterEach
-    void closeAll() throws Exception {
-        for (AutoCloseable resource : opened) {
-            resource.close();
-        }
+    void closeAll() {
+        owned.close();
     }
 
     @Test
     void clientsOfBothVersionsFindAllNodes_alsoAfterTheRegistryHasRestarted(@TempDir Path directory) throws Exception {
-        Memcached memcached = closing(Memcached.start());
+        Memcached memcached = owned.add(Memcached.start());
         MemcachedConf conf = new MemcachedConf(memcached.host(), memcached.port());
         Path file = Files.writeString(directory.resolve("memcached.conf"), conf.host() + "\n" + conf.port() + "\n");
-        TestCluster released = closing(Version.start(List.of(Version.V0_1_0), "--conf", file.toString(), "--cluster", ID));
-        Rendezvous registry = closing(Rendezvous.memcached(conf, ID, WAIT));
+        TestCluster released = owned.add(Version.start(List.of(Version.V0_1_0), "--conf", file.toString(), "--cluster", ID));
+        Rendezvous registry = owned.add(Rendezvous.memcached(conf, ID, WAIT));
         for (int number = 1; number < NODES; number++) {
-            MemoryNode node = closing(MemoryNode.start(NodeOptions.ofMemory(1 << 20).withNode(number).withLimits(4, 64, 16)));
-            closing(node.join(registry, Membership.PERIOD));
+            MemoryNode node = owned.add(MemoryNode.start(NodeOptions.ofMemory(1 << 20).withNode(number).withLimits(4, 64, 16)));
+            owned.add(node.join(registry, Membership.PERIOD));
         }
-        Cluster cluster = closing(Cluster.watch(conf, ID, WAIT));
+        Cluster cluster = owned.add(Cluster.watch(conf, ID, WAIT));
         cluster.await(NODES, WAIT);
         Await.until(WAIT, "a node summarises", () -> registry.lookup("summary/header") != null);
         assertThat(nodesFoundByAReleasedClient(conf)).hasSize(NODES);
-        assertIdlingWorksAtTheReleasedNode(cluster, closing(Session.connect(released.endpoints().getFirst(), SessionOptions.defaults())));
+        assertIdlingWorksAtTheReleasedNode(cluster, owned.add(Session.connect(released.endpoints().getFirst(), SessionOptions.defaults())));
 
         memcached.kill();
         memcached.restart();
@@ -86,7 +78,7 @@ final class LargeMixedClusterTest {
 
     private void assertIdlingWorksAtTheReleasedNode(Cluster cluster, Session observer) {
         cluster.setIdleTimeout(Duration.ofMillis(20));
-        Session session = closing(Session.connect(cluster, SessionOptions.defaults()));
+        Session session = owned.add(Session.connect(cluster, SessionOptions.defaults()));
         NamedMemory word = session.openOrCreate("word", 64, Placement.on(0));
         for (long round = 0; round < 3; round++) {
             try (Lease lease = session.acquireWrite(word, WAIT)) {
