@@ -7,6 +7,10 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 public final class Owned implements AutoCloseable {
     private final Deque<AutoCloseable> resources = new ConcurrentLinkedDeque<>();
 
+    /// Begins with nothing to close.
+    public Owned() {
+    }
+
     public <T extends AutoCloseable> T add(T resource) {
         resources.push(resource);
         return resource;
