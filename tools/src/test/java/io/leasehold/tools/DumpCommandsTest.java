@@ -25,6 +25,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -111,6 +112,43 @@ final class DumpCommandsTest {
 
         assertThat(List.of("a", "b", "c")).map(name -> shell.ok("get", name, "key")).containsExactly("new", "old", "old");
         assertThat(client.describe("d")).isEmpty();
+    }
+
+    @Test
+    void aRestoreRefusesANameThatStandsForTwoStructures() {
+        Path file = directory.resolve("dump");
+        shell.ok("put", "x", "key", "old");
+        client.session().openOrCreate("x", 4096);
+        shell.ok("dump", file);
+        shell.ok("put", "x", "key", "new");
+
+        shell.fails(ExitStatus.USAGE.code, "both memory and another structure named 'x'", "restore", "--replace", file, "x");
+
+        assertThat(shell.ok("get", "x", "key")).isEqualTo("new");
+    }
+
+    @Test
+    void aDumpThatWasTakenBesideARestoreReplacesNothing() throws IOException {
+        Path whole = directory.resolve("whole");
+        Path partial = directory.resolve("partial");
+        shell.ok("put", "m", "key", "old");
+        shell.ok("dump", whole);
+        try (InputStream in = Files.newInputStream(whole); OutputStream out = Files.newOutputStream(partial)) {
+            DumpWriter writer = new DumpWriter(out);
+            writer.write(new Item.Gap("", "perhaps parts of structures: a restore is running"));
+            writer.write(new Item.Gap("lost", "the map 'lost': its node does not respond"));
+            DumpReader.read(in, writer::write);
+            writer.finish();
+        }
+        shell.ok("put", "m", "key", "new");
+
+        shell.fails(ExitStatus.FAILED.code, "the dump has only part of it", "restore", "--replace", partial);
+        shell.fails(ExitStatus.ABSENT.code, "it lacks the map 'lost': its node does not respond", "restore", partial, "lost");
+        assertThat(shell.ok("get", "m", "key")).isEqualTo("new");
+
+        client.destroyMap("m");
+        shell.ok("restore", partial);
+        assertThat(shell.ok("get", "m", "key")).isEqualTo("old");
     }
 
     @Test

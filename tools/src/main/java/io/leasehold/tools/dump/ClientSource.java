@@ -41,6 +41,8 @@ import java.util.stream.Stream;
 /// The structures of running nodes. Each group is copied as of one moment, and the rest is scanned. What cannot be reached is a gap.
 public final class ClientSource implements Dumper.Source {
     static final String LOCK = ReservedNames.LIBRARY_PREFIX + "restore";
+    /// Any structure of a dump with this gap may be partial. Stored dumps have these words.
+    static final Item.Gap BESIDE_RESTORE = Item.Gap.of("", "perhaps parts of structures", "a restore is running");
     /// It outlasts an election.
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
     private static final String UNREACHABLE = "unreachable";
@@ -112,7 +114,7 @@ public final class ClientSource implements Dumper.Source {
     private void awaitRestore(Consumer<Item> out) {
         if (!isBesideRestore && !turn.take()) {
             isBesideRestore = true;
-            out.accept(Item.Gap.of("", "perhaps parts of structures", "a restore is running"));
+            out.accept(BESIDE_RESTORE);
         }
     }
 

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Preconditions;
 import com.google.common.collect.FluentIterable;
 import com.google.common.collect.ImmutableSet;
-import com.google.common.collect.Sets;
+import com.google.common.collect.Multiset;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -130,7 +131,8 @@ public final class Restorer {
             AgreedClock clock = AgreedClock.forRestore(client, hostClock, progress);
             Preconditions.checkState(clock.dispute().isEmpty() || outline.stream().noneMatch(Item::isDated), "it is unknown what has"
                     + " expired or is due, and nothing has changed; set the wrong clock right, because %s", clock.dispute().orElse(""));
-            check(structures, FluentIterable.from(outline).filter(Item.Gap.class).transform(Item.Gap::name).toSet());
+            check(structures, outline.contains(ClientSource.BESIDE_RESTORE) ? _ -> true
+                    : FluentIterable.from(outline).filter(Item.Gap.class).transform(Item.Gap::name).toSet()::contains);
             outline.stream().flatMap(item -> DumpedTokens.in(item).stream())
                     .forEach(token -> DumpedTokens.restore(token, client, clock.instant(), progress));
             try {
@@ -200,11 +202,17 @@ public final class Restorer {
     }
 
     private void requireChosen(List<Item> outline) {
-        Set<String> absent = Sets.difference(chosen, FluentIterable.from(outline).filter(Item.Structure.class).transform(this::wholeOf)
-                .toSet());
-        if (!absent.isEmpty()) {
-            throw NoSuchNameException.of("the dump has no structure '" + String.join("' or '", absent) + "', and nothing has changed",
-                    null);
+        Multiset<String> names = FluentIterable.from(outline).filter(Item.Structure.class).filter(one -> wholeOf(one).equals(one.name()))
+                .transform(Item.Structure::name).toMultiset();
+        for (String name : chosen) {
+            if (!names.contains(name)) {
+                String lack = FluentIterable.from(outline).filter(Item.Gap.class).firstMatch(gap -> gap.name().equals(name))
+                        .transform(gap -> "; it lacks " + gap.detail()).or("");
+                throw NoSuchNameException.of("the dump has no structure '" + name + "', and nothing has changed" + lack, null);
+            }
+            // Unreplicated memory has names of its own.
+            Preconditions.checkArgument(names.count(name) == 1, "the dump has both memory and another structure named '%s', and nothing"
+                    + " has changed; restore it to other nodes, destroy one of the two there, and dump the other", name);
         }
     }
 
@@ -229,7 +237,7 @@ public final class Restorer {
         return ofArenas.contains(structure) || !structure.contents().allowsReplica() ? 0 : replicas.orElse(structure.replicas());
     }
 
-    private void check(List<Item.Structure> structures, Set<String> incomplete) {
+    private void check(List<Item.Structure> structures, Predicate<String> isPartial) {
         long durable = !client.session().isDurable() ? 0
                 : client.members().list().stream().filter(member -> member.state() == Members.State.ACTIVE).count();
         Set<String> names = structures.stream().map(Item.Structure::name).collect(Collectors.toSet());
@@ -243,7 +251,7 @@ public final class Restorer {
             Preconditions.checkArgument(wanted == 0 || structure.name().getBytes(UTF_8).length <= REPLICATED_NAME_BYTES_MAX,
                     "the name of the %s is too long for replicas", structure);
             structure.contents().checkRestorable(client, structure, wanted);
-            if (incomplete.contains(structure.name()) && rivalOf(structure).isPresent()) {
+            if (isPartial.test(structure.name()) && rivalOf(structure).isPresent()) {
                 throw new IllegalStateException("'" + structure.name() + "' exists, and nothing has changed; the dump has only part of it,"
                         + " so destroy it yourself if that is to take its place");
             }
