@@ -122,8 +122,10 @@ final class RemoteCacheTest implements RunSeed.Reported {
         cluster.memory(2 << 20);
         var cache = bytes(alone()).maximumSize(1 << 20).path(path).open();
         Random random = new Random(RunSeed.value());
-        for (int i = 0; i < Tier.of(3000, 30_000); i++) {
-            int key = random.nextInt(5000);
+        int writes = Tier.of(3000, 30_000);
+        for (int i = 0; i < writes; i++) {
+            // While readers' leases hold the memory, a write only removes its key. With fewer keys, a fast writer would empty the cache.
+            int key = random.nextInt(writes * 5 / 3);
             byte[] value = new byte[random.nextInt(4000)];
             cache.put(key, value);
             assertThat(cache.get(key)).isIn(null, value);
