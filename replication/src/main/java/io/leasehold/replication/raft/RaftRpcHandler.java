@@ -3,6 +3,7 @@ package io.leasehold.replication.raft;
 import com.google.common.base.Verify;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.structures.internal.replicated.protocol.Decoder;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import io.leasehold.structures.internal.replicated.protocol.Request;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -136,7 +137,13 @@ final class RaftRpcHandler {
         if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
             replica.promises().keepTerm(request.getCandidateTerm());
         }
-        return reply;
+        return hasOnlyMissedAllEntries(reply) ? reply.toBuilder().clearLastEntry().build() : reply;
+    }
+
+    /// Ratis counts no vote that states an empty log, lest its disk was wiped. A new group whose leader dies before one member has its
+    /// first entry would then have no leader. A node notices by itself that it has lost a group, unless it has lost the catalogue too.
+    private boolean hasOnlyMissedAllEntries(RequestVoteReplyProto reply) {
+        return reply.getLastEntry().getTerm() == 0 && group != Place.CATALOGUE.group() && lost().equals(LostPromises.NONE);
     }
 
     private StartLeaderElectionReplyProto campaign(StartLeaderElectionRequestProto request) throws IOException {

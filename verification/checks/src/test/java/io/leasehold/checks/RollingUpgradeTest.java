@@ -68,6 +68,8 @@ final class RollingUpgradeTest {
             } else {
                 assertThat(probe.readPath().isMapped()).isFalse();
             }
+            // A released member's vote does not count until it has the first entry of a new group.
+            current.awaitCaughtUp();
             for (int node : order) {
                 nodes.stop(node);
                 // The other two need each other now, whatever their versions.
