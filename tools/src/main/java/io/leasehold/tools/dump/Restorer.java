@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Preconditions;
 import com.google.common.collect.FluentIterable;
-import com.google.common.collect.ImmutableSet;
-import com.google.common.collect.Multiset;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.NoSuchNameException;
@@ -66,8 +64,7 @@ public final class Restorer {
     /// These two are by the names of the unreplicated arenas. One without its checkpoint is left out, so that it replaces nothing.
     private final Map<String, ArenaRestore> arenas = new LinkedHashMap<>();
     private final Set<String> leftOut = new HashSet<>();
-    /// The names to restore, or none for all.
-    private Set<String> chosen = Set.of();
+    private ChosenNames chosen = new ChosenNames(List.of(), ofArenas::contains);
     private boolean hasBrokenArena;
     /// The names that were of volatile structures, and are of replicated ones now.
     private final Set<String> madeDurable = new HashSet<>();
@@ -97,7 +94,7 @@ public final class Restorer {
     /// Restores the named structures of a file, or all if there is no name. It reads the file twice, so it first copies a pipe to a
     /// temporary file.
     public void readNamed(Path file, List<String> names) throws IOException {
-        chosen = ImmutableSet.copyOf(names);
+        chosen = new ChosenNames(names, ofArenas::contains);
         if (Files.isRegularFile(file)) {
             read(file, file);
             return;
@@ -122,7 +119,7 @@ public final class Restorer {
                 throw new IOException(shown + " was not restored, and nothing has changed: " + e.getMessage(), e);
             }
             findArenas(outline);
-            requireChosen(outline);
+            chosen.requireEachOnceIn(outline);
             List<Item.Structure> structures = FluentIterable.from(outline).filter(Item.Structure.class).filter(one -> !isLeftOut(one))
                     .toList();
             // A look-up waits for a cluster that is still forming, which the list of members does not.
@@ -167,7 +164,7 @@ public final class Restorer {
                 });
             }
         }
-        arenas.keySet().removeIf(name -> !isChosen(name));
+        arenas.keySet().removeIf(name -> !chosen.includes(name));
         arenas.forEach((name, arena) -> {
             if (arena.lacksCheckpoint(memories.keySet())) {
                 leftOut.add(name);
@@ -183,37 +180,8 @@ public final class Restorer {
     }
 
     private boolean isLeftOut(Item.Structure structure) {
-        return !isChosen(wholeOf(structure))
+        return !chosen.includes(structure)
                 || (ofArenas.contains(structure) && leftOut.contains(arenaOf(structure).orElse(structure.name())));
-    }
-
-    /// The name by which the user chooses a structure, since the parts of an arena are of no use alone.
-    private String wholeOf(Item.Structure structure) {
-        return RemoteArena.ownerOfPart(structure.name()).filter(_ -> ofArenas.contains(structure)).orElse(structure.name());
-    }
-
-    private boolean isChosen(String name) {
-        return chosen.isEmpty() || chosen.contains(name);
-    }
-
-    /// A gap without a name may concern any structure.
-    private boolean concernsChosen(Item.Gap gap) {
-        return gap.name().isEmpty() || isChosen(gap.name()) || RemoteArena.ownerOfPart(gap.name()).filter(this::isChosen).isPresent();
-    }
-
-    private void requireChosen(List<Item> outline) {
-        Multiset<String> names = FluentIterable.from(outline).filter(Item.Structure.class).filter(one -> wholeOf(one).equals(one.name()))
-                .transform(Item.Structure::name).toMultiset();
-        for (String name : chosen) {
-            if (!names.contains(name)) {
-                String lack = FluentIterable.from(outline).filter(Item.Gap.class).firstMatch(gap -> gap.name().equals(name))
-                        .transform(gap -> "; it lacks " + gap.detail()).or("");
-                throw NoSuchNameException.of("the dump has no structure '" + name + "', and nothing has changed" + lack, null);
-            }
-            // Unreplicated memory has names of its own.
-            Preconditions.checkArgument(names.count(name) == 1, "the dump has both memory and another structure named '%s', and nothing"
-                    + " has changed; restore it to other nodes, destroy one of the two there, and dump the other", name);
-        }
     }
 
     private void finishArenas() {
@@ -305,7 +273,7 @@ public final class Restorer {
         if (item instanceof Item.Structure structure) {
             isSkipping = isLeftOut(structure);
         }
-        if (item instanceof Item.Gap gap ? !concernsChosen(gap) : isSkipping) {
+        if (item instanceof Item.Gap gap ? !chosen.areConcernedBy(gap) : isSkipping) {
             return;
         }
         if (DumpedTokens.in(item).isEmpty()) {
