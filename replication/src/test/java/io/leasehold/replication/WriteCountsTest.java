@@ -13,7 +13,7 @@ import io.leasehold.structures.Codec;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.testsupport.Jvm;
-import io.leasehold.testsupport.ProcessMeter;
+import io.leasehold.testsupport.internal.ProcessMeter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

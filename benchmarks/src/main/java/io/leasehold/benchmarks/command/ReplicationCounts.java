@@ -15,7 +15,7 @@ import io.leasehold.benchmarks.workload.Mix;
 import io.leasehold.benchmarks.workload.Quorum;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
-import io.leasehold.testsupport.ProcessMeter;
+import io.leasehold.testsupport.internal.ProcessMeter;
 import io.leasehold.testsupport.rounds.Cell;
 import io.leasehold.testsupport.rounds.Metric;
 import io.leasehold.testsupport.rounds.Progress;

@@ -14,7 +14,7 @@ import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.Quorum;
 import io.leasehold.benchmarks.workload.Workload;
 import io.leasehold.rdma.Link;
-import io.leasehold.testsupport.ProcessMeter;
+import io.leasehold.testsupport.internal.ProcessMeter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

@@ -19,7 +19,7 @@ import io.leasehold.rdma.Tls;
 import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.testsupport.Jvm;
 import io.leasehold.testsupport.Ports;
-import io.leasehold.testsupport.ProcessMeter;
+import io.leasehold.testsupport.internal.ProcessMeter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

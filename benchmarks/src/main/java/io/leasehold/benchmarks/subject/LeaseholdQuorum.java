@@ -11,7 +11,7 @@ import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.Members;
-import io.leasehold.testsupport.ProcessMeter;
+import io.leasehold.testsupport.internal.ProcessMeter;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;

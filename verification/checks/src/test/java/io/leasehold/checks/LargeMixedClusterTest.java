@@ -16,7 +16,7 @@ import io.leasehold.rdma.Rendezvous;
 import io.leasehold.rig.TestCluster;
 import io.leasehold.testkit.Await;
 import io.leasehold.testsupport.Memcached;
-import io.leasehold.testsupport.Owned;
+import io.leasehold.testsupport.internal.Owned;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;

@@ -1,8 +1,9 @@
-package io.leasehold.testsupport;
+package io.leasehold.testsupport.internal;
 
 import com.sun.management.ThreadMXBean;
 import com.sun.tools.attach.AttachNotSupportedException;
 import com.sun.tools.attach.VirtualMachine;
+import io.leasehold.testsupport.LockStep;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -1,4 +1,4 @@
-package io.leasehold.testsupport;
+package io.leasehold.testsupport.internal;
 
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;

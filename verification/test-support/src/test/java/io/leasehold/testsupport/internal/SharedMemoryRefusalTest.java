@@ -1,4 +1,4 @@
-package io.leasehold.testsupport;
+package io.leasehold.testsupport.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

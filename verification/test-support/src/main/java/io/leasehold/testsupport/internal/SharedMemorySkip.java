@@ -1,4 +1,4 @@
-package io.leasehold.testsupport;
+package io.leasehold.testsupport.internal;
 
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
@@ -9,7 +9,6 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 /// Skips a test that meets a [SharedMemoryRefusal]. JUnit finds it as a service.
 ///
 /// Many tests take the link as a parameter, so a condition on the method would skip their other links too.
-@SuppressWarnings("exports") // Only JUnit calls it.
 public final class SharedMemorySkip implements InvocationInterceptor {
     /// JUnit creates it.
     public SharedMemorySkip() {

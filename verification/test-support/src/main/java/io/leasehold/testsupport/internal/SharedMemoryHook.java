@@ -1,4 +1,4 @@
-package io.leasehold.testsupport;
+package io.leasehold.testsupport.internal;
 
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
@@ -7,7 +7,6 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /// Skips a property that meets a [SharedMemoryRefusal]. jqwik finds it as a service.
-@SuppressWarnings("exports") // Only jqwik calls it.
 public final class SharedMemoryHook implements AroundPropertyHook {
     /// jqwik creates it.
     public SharedMemoryHook() {
