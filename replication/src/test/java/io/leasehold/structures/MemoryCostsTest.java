@@ -191,15 +191,38 @@ final class MemoryCostsTest {
             };
             AtomicReference<RemoteArena> opened = new AtomicReference<>(arena.apply(far));
             LockStep.Step opening = () -> opened.set(arena.apply(far));
-            LockStep.Step elsewhere = () -> {
+            // Earlier runs must leave no names, or a repeated run would list more pages of them.
+            LockStep.Step tidy = () -> {
                 opened.get().close();
+                near.destroy("m" + (lives.get() - 1));
+            };
+            LockStep.Step elsewhere = () -> {
+                tidy.run();
                 arena.apply(near).close();
             };
 
-            assertThat(List.of(count(steps, create, () -> opened.get().close(), opening), count(steps, open, elsewhere, opening),
+            assertThat(List.of(count(steps, create, tidy, opening), count(steps, open, elsewhere, opening),
                     count(steps, destroy, elsewhere, () -> assertThat(far.destroy(name())).isTrue())))
                     .containsExactly(create, open, destroy);
             assertThat(count(steps, 0, () -> { }, () -> far.lock(name()))).as("a lock's handle").isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"45, 9, 17", "60, 10, 19"})
+    void fifteenNamesAtANodeCostAnArenaOneMoreToOpen_andTwoMoreToDestroy(int names, int open, int destroy) throws Exception {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll(); LockStep steps = before(cluster)) {
+            Leasehold near = cluster.connect();
+            Leasehold far = cluster.client(steps.list());
+            IntStream.range(0, names).forEach(other -> near.session().openOrCreate("other" + other, 64));
+            AtomicReference<RemoteArena> opened = new AtomicReference<>(far.arena("a").open());
+            LockStep.Step elsewhere = () -> {
+                opened.get().close();
+                near.arena("a").open().close();
+            };
+
+            assertThat(List.of(count(steps, open, elsewhere, () -> opened.set(far.arena("a").timeout(LONG).open())),
+                    count(steps, destroy, elsewhere, () -> assertThat(far.destroy("a")).isTrue()))).containsExactly(open, destroy);
         }
     }
 }
