@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.leasehold.lease.CapacityException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NodeUnavailableException;
+import io.leasehold.lease.OutcomeUnknownException;
 import io.leasehold.lease.Session;
 import io.leasehold.rig.Replicas;
 import io.leasehold.rig.TestNode;
@@ -17,6 +19,7 @@ import io.leasehold.trials.driver.Journal;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
@@ -52,11 +55,11 @@ record VolatileFlood(Site site, Journal journal) {
         Duration timeout = Duration.ofSeconds(1);
         switch (random.nextInt(3)) {
             case 0 -> {
-                RemoteQueue<byte[]> queue = neighbour.queue(name, Codec.BYTES).timeout(timeout).open();
+                RemoteQueue<byte[]> queue = patiently(neighbour.queue(name, Codec.BYTES).timeout(timeout)::open);
                 untilRefused("a queue", _ -> queue.add(value));
             }
             case 1 -> {
-                RemoteHashMap<Integer, byte[]> map = neighbour.map(name, Codec.INT, Codec.BYTES).timeout(timeout).open();
+                RemoteHashMap<Integer, byte[]> map = patiently(neighbour.map(name, Codec.INT, Codec.BYTES).timeout(timeout)::open);
                 untilRefused("a map", key -> map.set(key, value));
             }
             default -> journal.note("the flood has no structure");
@@ -67,6 +70,12 @@ record VolatileFlood(Site site, Journal journal) {
                 untilRefused("session memory of node " + node.number(), _ -> session.allocate(bytes));
             }
         }
+    }
+
+    /// The short timeout is meant for the write that is refused, and a busy machine may need longer for an opening.
+    private static <T> T patiently(Supplier<T> open) {
+        return Replicas.poll(open, e -> e instanceof NodeUnavailableException || e instanceof OutcomeUnknownException,
+                "the flood's structure opens", _ -> true);
     }
 
     private void untilRefused(String what, IntConsumer add) {

@@ -19,6 +19,7 @@ import io.leasehold.structures.internal.retry.SystemSources;
 import io.leasehold.structures.internal.retry.TimeLimit;
 import io.leasehold.testkit.Await;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Random;
@@ -40,6 +41,7 @@ final class DeposedLeaderTest {
     private static final String KEY = "key";
     /// With all clocks so much slower, an authority lasts 10 s, and Ratis elects a leader as fast as ever.
     private static final int SLOWNESS = 15;
+    private static final int RUNS_MAX = 3;
 
     private static RemoteHashMap<String, String> open(TestCluster nodes) {
         return nodes.connect().map("map", Codec.UTF_8, Codec.UTF_8).timeout(TestCluster.LONG).replicasOn(nodes.all()).open();
@@ -66,8 +68,19 @@ final class DeposedLeaderTest {
         return request;
     }
 
+    /// A run proves something only if the witness's leases outlast the election, which a busy machine may prevent. The readers must be
+    /// right in every run.
     @Test
     void itsCopyIsNotBelieved_whileItsControlThreadIsStalledAndItsNicAnswers(@TempDir Path root) throws IOException {
+        String served = "";
+        for (int run = 0; run < RUNS_MAX && !served.endsWith("old"); run++) {
+            served = deposeStalledLeader(Files.createDirectory(root.resolve("run-" + run)));
+        }
+        assertThat(served).as("what the NIC of the deposed leader still serves").endsWith("old");
+    }
+
+    /// Checks the readers, and returns what the witness reads after them.
+    private static String deposeStalledLeader(Path root) throws IOException {
         try (TestCluster nodes = DurableNodeMain.cluster(root, 3, Mutant.NONE, 1)) {
             nodes.startAll().awaitFormed();
             AtomicLong stoppedNanos = new AtomicLong(Long.MAX_VALUE);
@@ -96,8 +109,9 @@ final class DeposedLeaderTest {
 
             assertThat(oneSided.get()).endsWith("new");
             assertThat(reader.get(KEY)).isEqualTo("new");
-            assertThat(witness.get()).as("what the NIC of the deposed leader still serves").endsWith("old");
+            String served = witness.get();
             assertThat(request).as("the request that stalls it").isNotCompleted();
+            return served;
         }
     }
 
