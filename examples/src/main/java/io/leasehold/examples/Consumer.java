@@ -54,16 +54,15 @@ final class Consumer {
     /// Up to [#ROUND_CHUNKS] chunks, waiting only for the first; none if none came.
     private List<Delivery<Chunk>> receive() throws InterruptedException {
         List<Delivery<Chunk>> round = new ArrayList<>();
-        Delivery<Chunk> delivery;
         try {
-            delivery = store.chunks().receive(PATIENCE);
+            Delivery<Chunk> delivery = store.chunks().receive(PATIENCE);
+            while (delivery != null) {
+                round.add(delivery);
+                delivery = round.size() < ROUND_CHUNKS ? store.chunks().receive(Duration.ZERO) : null;
+            }
         } catch (NodeUnavailableException _) {
-            // Without a timeout of its own the call waits for the node as long as the queue's options allow.
-            delivery = store.chunks().receive(Duration.ZERO);
-        }
-        while (delivery != null) {
-            round.add(delivery);
-            delivery = round.size() < ROUND_CHUNKS ? store.chunks().receive(Duration.ZERO) : null;
+            // A timed call gives up on a node that is merely slow. This one waits for it as long as the queue's options allow.
+            int _ = store.chunks().size();
         }
         return round;
     }
