@@ -180,7 +180,7 @@ final class BreakdownTest {
     @Test
     void whatIsPostedWhileTheDeviceResetsDoesNotReachIt() throws InterruptedException {
         join();
-        List<PostStatus> statuses = new ArrayList<>();
+        List<PostStatus> statuses = new CopyOnWriteArrayList<>();
         once(() -> {
             meanwhile(() -> statuses.add(batch.fetchAndAdd(1, region, 0, 0x1000, 0, 1).post()));
             meanwhile(() -> statuses.add(queuePair.postReceive(2, region, 0, 8)));
