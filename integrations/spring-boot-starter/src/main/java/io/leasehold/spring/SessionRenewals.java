@@ -2,6 +2,7 @@ package io.leasehold.spring;
 
 import io.leasehold.integration.internal.Warnings;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -48,18 +49,19 @@ final class SessionRenewals implements AutoCloseable {
         if (isDue && mayWait) {
             return renew(session);
         }
-        plan(session, isDue ? Duration.ZERO : delay);
+        plan(session, isDue ? Duration.ZERO : null);
         return true;
     }
 
     void noteSaved(SharedSession session) {
-        plan(session, session.untilRenewal());
+        plan(session, null);
     }
 
+    /// @param delay `null` for the time until the renewal is due
     private void plan(SharedSession session, @Nullable Duration delay) {
         try {
-            session.replaceRenewal(delay == null ? null
-                    : timer.schedule(() -> Background.start(() -> renew(session)), delay.toMillis(), TimeUnit.MILLISECONDS));
+            session.planRenewal(untilDue -> timer.schedule(() -> Background.start(() -> renew(session)),
+                    Objects.requireNonNullElse(delay, untilDue).toMillis(), TimeUnit.MILLISECONDS));
         } catch (RejectedExecutionException _) {
             // The application is closing.
         }
@@ -75,7 +77,7 @@ final class SessionRenewals implements AutoCloseable {
             if (!store.test(session)) {
                 return false;
             }
-            plan(session, session.untilRenewal());
+            plan(session, null);
         } catch (RuntimeException e) {
             if (!timer.isShutdown() && session.untilRenewal() != null) {
                 warnings.warn("may expire while it is in use", e);

@@ -193,7 +193,15 @@ final class SharedSession implements Session {
         return needsRenewal() ? Duration.ofMillis(Math.clamp(periodMillis - agoMillis, 0, periodMillis)) : null;
     }
 
-    synchronized void replaceRenewal(@Nullable Future<?> next) {
+    /// Decides and schedules in one step. Otherwise a slow thread could replace a newer plan with one that comes too late, or with none.
+    ///
+    /// @param schedule gets the time until the renewal is due, if one is needed
+    synchronized void planRenewal(Function<Duration, Future<?>> schedule) {
+        Duration delay = untilRenewal();
+        replaceRenewal(delay == null ? null : schedule.apply(delay));
+    }
+
+    private void replaceRenewal(@Nullable Future<?> next) {
         if (renewal != null) {
             renewal.cancel(false);
         }

@@ -17,8 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Delayed;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,10 +87,14 @@ class SessionRenewalsTest {
         return List.copyOf(sessions.renewals.timer.getQueue());
     }
 
+    private static int hoursUntil(Runnable task) {
+        return Math.toIntExact((((Delayed) task).getDelay(TimeUnit.MINUTES) + 30) / 60);
+    }
+
     private void passUntilRenewal() {
         Await.until(LONG, "a renewal waits", () -> waiting().size() == 1);
         Runnable task = waiting().getFirst();
-        pass(Math.toIntExact((((Delayed) task).getDelay(TimeUnit.MINUTES) + 30) / 60));
+        pass(hoursUntil(task));
         long before = stored.get(id).accessedMillis();
         sessions.renewals.timer.remove(task);
         task.run();
@@ -154,6 +161,39 @@ class SessionRenewalsTest {
         assertThat(stored.get(id).attributes()).containsOnlyKeys(PRINCIPAL_NAME_INDEX_NAME, "cart", "other");
         assertThat(hoursLeft()).isEqualTo(100);
         assertThat(waiting()).isEmpty();
+    }
+
+    /// The timer asks for its first thread once it has queued a task. There the taker pauses until the rival has ended or waits for it.
+    private void takeWhile(Consumer<SharedSession> rival) {
+        SharedSession session = sessions.findById(id);
+        FutureTask<Void> job = new FutureTask<>(() -> rival.accept(session), null);
+        Thread thread = Thread.ofPlatform().unstarted(job);
+        ThreadFactory threads = sessions.renewals.timer.getThreadFactory();
+        sessions.renewals.timer.setThreadFactory(worker -> {
+            sessions.renewals.timer.setThreadFactory(threads);
+            thread.start();
+            Await.until(LONG, "the rival has ended or waits", () -> job.isDone() || thread.getState() == Thread.State.BLOCKED);
+            return threads.newThread(worker);
+        });
+        request.take(() -> session.access(now.get()));
+        assertThat(job).succeedsWithin(LONG);
+    }
+
+    @Test
+    void aRequestThatEndsWhileItsRenewalIsPlannedLeavesNone() {
+        takeWhile(_ -> request.end());
+
+        assertThat(waiting()).isEmpty();
+    }
+
+    @Test
+    void aTimeoutThatIsShortenedWhileARenewalIsPlannedBringsItForward() {
+        takeWhile(session -> {
+            session.setMaxInactiveInterval(Duration.ofHours(8));
+            sessions.save(session);
+        });
+
+        assertThat(waiting()).map(SessionRenewalsTest::hoursUntil).containsExactly(2);
     }
 
     /// It removes the entry and leaves no other trace, as 0.5.0 does.
