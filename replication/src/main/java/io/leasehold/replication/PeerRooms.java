@@ -31,6 +31,7 @@ final class PeerRooms {
     private final LongSupplier sharedRoom;
     private final LongSupplier heapRoom;
     private final LongSupplier unreplicatedHeap;
+    private final LongSupplier replicatedHeap;
     private final LongSupplier clock;
     private final Map<Integer, Lead> byNode = new ConcurrentHashMap<>();
     /// The nodes of the last run that no list of members has named yet.
@@ -56,8 +57,11 @@ final class PeerRooms {
     /// @param memoryRoom what this node's replicas could still store if they were alone
     /// @param sharedRoom what they can beside its unreplicated data
     /// @param unreplicatedHeap what that data stores on the Java heap
-    PeerRooms(LongSupplier memoryRoom, LongSupplier sharedRoom, LongSupplier heapRoom, LongSupplier unreplicatedHeap, LongSupplier clock) {
+    /// @param replicatedHeap what the replicas store there
+    PeerRooms(LongSupplier memoryRoom, LongSupplier sharedRoom, LongSupplier heapRoom, LongSupplier unreplicatedHeap,
+            LongSupplier replicatedHeap, LongSupplier clock) {
         this.unreplicatedHeap = unreplicatedHeap;
+        this.replicatedHeap = replicatedHeap;
         this.memoryRoom = memoryRoom;
         this.sharedRoom = sharedRoom;
         this.heapRoom = heapRoom;
@@ -76,8 +80,10 @@ final class PeerRooms {
             long seen = heapBytes.getAsLong() - heapRoom.getAsLong();
             heapLead = Math.clamp(heapLead, seen - Math.max(0, lackingBytes), seen - Math.min(0, lackingBytes));
         }
-        byNode.put(node, new Lead(memoryBytes - lackingBytes - memoryRoom.getAsLong(), heapLead,
-                lackingBytes - SLACK_BYTES <= Math.min(memoryBytes, heapBytes.orElse(memoryBytes)), clock.getAsLong(), false));
+        // What it lacks takes no more of its heap than all replicas take of this node's.
+        boolean canCatchUp = lackingBytes - SLACK_BYTES <= memoryBytes
+                && Math.min(lackingBytes, replicatedHeap.getAsLong()) - SLACK_BYTES <= heapBytes.orElse(memoryBytes);
+        byNode.put(node, new Lead(memoryBytes - lackingBytes - memoryRoom.getAsLong(), heapLead, canCatchUp, clock.getAsLong(), false));
     }
 
     /// Refusing writes would not help a member that is too small already.

@@ -277,7 +277,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
         revoker = new HoldRevoker(guard);
         quotas = new ReplicaQuotas(guard, () -> groups, options.clock());
         rooms = new PeerRooms(() -> footprint.limitBytes() - storedBytes(), reserve::roomBytes, Budget.OF_PROCESS::storedRoom,
-                this::unreplicatedHeapBytes, options.clock());
+                this::unreplicatedHeapBytes, this::replicaHeapBytes, options.clock());
         limits = new PeerLimits(data.root(), rooms, () -> new LimitsFile.Sizes(footprint.limitBytes(),
                 Budget.OF_PROCESS.storedRoom() + replicaHeapBytes()));
         provider = new ReplicationProvider(guard, quotas, objects, data, new Served(), health, options.clock());

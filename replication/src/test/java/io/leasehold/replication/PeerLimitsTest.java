@@ -27,7 +27,7 @@ final class PeerLimitsTest {
     /// The replicas store one gibibyte.
     private void start(long limitBytes) {
         long roomBytes = limitBytes - GIBIBYTE;
-        rooms = new PeerRooms(() -> roomBytes, () -> roomBytes, () -> roomBytes, () -> 0, () -> nowNanos);
+        rooms = new PeerRooms(() -> roomBytes, () -> roomBytes, () -> roomBytes, () -> 0, () -> GIBIBYTE, () -> nowNanos);
         limits = new PeerLimits(root, rooms, () -> new Sizes(limitBytes, limitBytes));
     }
 

@@ -15,8 +15,10 @@ final class PeerRoomsTest {
     private static final List<Integer> GROUP = List.of(0, 1);
 
     private long ownBytes = 10 * GIBIBYTE;
+    private long onHeapBytes = 2 * GIBIBYTE;
     private long nowNanos;
-    private final PeerRooms rooms = new PeerRooms(() -> ownBytes, () -> ownBytes, () -> ownBytes, () -> 0, () -> nowNanos);
+    private final PeerRooms rooms = new PeerRooms(() -> ownBytes, () -> ownBytes, () -> ownBytes, () -> 0, () -> onHeapBytes,
+            () -> nowNanos);
 
     @Test
     void aSilentMemberLimitsItsGroups_butNotForGood() {
@@ -42,6 +44,17 @@ final class PeerRoomsTest {
         assertThat(rooms.leastBytes(GROUP)).isEqualTo(ownBytes);
     }
 
+    /// A member lacks everything while it starts, and so does one of 0.5.0 while it stops.
+    @Test
+    void aMemberThatFallsSilentWithEmptyReplicasStillCounts_ifItsHeapCanTakeThePartThatLiesThere() {
+        onHeapBytes = GIBIBYTE;
+        rooms.note(1, 6 * GIBIBYTE, OptionalLong.of(3 * GIBIBYTE), 5 * GIBIBYTE);
+        rooms.noteSilence(1);
+
+        assertThat(rooms.leastBytes(GROUP)).isEqualTo(GIBIBYTE);
+        assertThat(rooms.leadsOfSmaller()).containsOnlyKeys(1);
+    }
+
     @Test
     void lagIsNoRoom_andAMemberThatWasTooSmallAlreadyLimitsNothingOnceItIsDown() {
         rooms.note(1, 10 * GIBIBYTE, OptionalLong.of(GIBIBYTE), 0);
@@ -62,7 +75,7 @@ final class PeerRoomsTest {
     @Test
     void unreplicatedDataThatLeavesThisNodeGivesNoOtherMemberRoom() {
         long[] sharedBytes = {0};
-        PeerRooms others = new PeerRooms(() -> 500, () -> sharedBytes[0], () -> 900, () -> 0, () -> 0);
+        PeerRooms others = new PeerRooms(() -> 500, () -> sharedBytes[0], () -> 900, () -> 0, () -> 0, () -> 0);
         others.note(1, 20, OptionalLong.of(900), 0);
         assertThat(others.leastBytes(GROUP)).isZero();
         sharedBytes[0] = 500;
@@ -72,15 +85,17 @@ final class PeerRoomsTest {
     @Test
     void aGroupWaitsForUnreplicatedDataToLeaveTheMemoryOrTheHeap_butNotForAMemberThatIsJustSmall() {
         OptionalLong group = OptionalLong.of(GIBIBYTE);
-        assertThat(new PeerRooms(() -> ownBytes, () -> 500, () -> ownBytes, () -> 0, () -> 0).isTooCrowdedFor(group)).isTrue();
-        assertThat(new PeerRooms(() -> ownBytes, () -> ownBytes, () -> 500, () -> GIBIBYTE, () -> 0).isTooCrowdedFor(group)).isTrue();
-        assertThat(new PeerRooms(() -> ownBytes, () -> GIBIBYTE, () -> ownBytes, () -> 0, () -> 0).isTooCrowdedFor(group)).isFalse();
-        assertThat(new PeerRooms(() -> 500, () -> 500, () -> 500, () -> 0, () -> 0).isTooCrowdedFor(group)).isFalse();
+        assertThat(new PeerRooms(() -> ownBytes, () -> 500, () -> ownBytes, () -> 0, () -> 0, () -> 0).isTooCrowdedFor(group)).isTrue();
+        assertThat(new PeerRooms(() -> ownBytes, () -> ownBytes, () -> 500, () -> GIBIBYTE, () -> 0, () -> 0).isTooCrowdedFor(group))
+                .isTrue();
+        assertThat(new PeerRooms(() -> ownBytes, () -> GIBIBYTE, () -> ownBytes, () -> 0, () -> 0, () -> 0).isTooCrowdedFor(group))
+                .isFalse();
+        assertThat(new PeerRooms(() -> 500, () -> 500, () -> 500, () -> 0, () -> 0, () -> 0).isTooCrowdedFor(group)).isFalse();
     }
 
     @Test
     void aRefusalNamesTheNodeAndTheMemoryWithTheLeastRoom() {
-        PeerRooms others = new PeerRooms(() -> 500, () -> 500, () -> 900, () -> 0, () -> 0);
+        PeerRooms others = new PeerRooms(() -> 500, () -> 500, () -> 900, () -> 0, () -> 0, () -> 0);
         others.note(1, 700, OptionalLong.of(30), 0);
         others.note(2, 20, OptionalLong.of(900), 0);
 
