@@ -126,6 +126,12 @@ public final class ReplicationNode implements DurableNode.Embedded {
     private volatile @Nullable LogRevisions revisions;
     private volatile @Nullable Groups groups;
     private volatile @Nullable Throwable failure;
+    /// The node still responds while closing empties its replicas and its memory, and the others keep its last report while it is away.
+    private volatile @Nullable Holdings beforeClosing;
+
+    /// From these the other members learn how much this one can store.
+    private record Holdings(long roomBytes, long heapRoomBytes, List<NodeAnswer.Progress> replicas) {
+    }
 
     /// What [java.util.ServiceLoader] finds.
     /// @hidden
@@ -170,6 +176,11 @@ public final class ReplicationNode implements DurableNode.Embedded {
         public Response describe() {
             NodeAnswer.Status status = status();
             return new Response(clocks.ownMicros(), status);
+        }
+
+        @Override
+        public long heapRoomBytes() {
+            return holdings().heapRoomBytes;
         }
 
         @Override
@@ -503,10 +514,18 @@ public final class ReplicationNode implements DurableNode.Embedded {
             // MemberUpkeep adopts the layout only in its next round, but a client must see its own change of the members at once.
             others.adopt(all.catalogue().layout());
         }
-        List<NodeAnswer.Progress> running = all == null ? List.of() : all.progress();
+        Holdings held = holdings();
         ClusterBootstrap joining = admission;
-        return new NodeAnswer.Status(relocation.cluster(), reserve.roomBytes(), others == null ? Layout.UNFOUNDED : others.layout(),
-                joining == null ? running : joining.reported(running));
+        return new NodeAnswer.Status(relocation.cluster(), held.roomBytes, others == null ? Layout.UNFOUNDED : others.layout(),
+                joining == null ? held.replicas : joining.reported(held.replicas));
+    }
+
+    private Holdings holdings() {
+        Groups all = groups;
+        List<NodeAnswer.Progress> running = all == null ? List.of() : all.progress();
+        Holdings now = new Holdings(reserve.roomBytes(), Budget.OF_PROCESS.storedRoom(), running);
+        // Closing may have begun while it read them.
+        return Objects.requireNonNullElse(beforeClosing, now);
     }
 
     private void fail(Throwable cause) {
@@ -538,6 +557,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
             if (failure == null) {
                 all.resign(neighbours.responding());
             }
+            beforeClosing = holdings();
             all.close();
         }
     }

@@ -87,6 +87,9 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         /// The response to [Request.Describe].
         Response describe();
 
+        /// The response to [Request.HeapRoom].
+        long heapRoomBytes();
+
         /// The id that the node states; 0 while it has none.
         long cluster();
 
@@ -219,7 +222,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             return now(health.report());
         }
         if (request.body() instanceof Request.HeapRoom) {
-            return now(new NodeAnswer.Value(host.budget().storedRoom()));
+            return now(new NodeAnswer.Value(host.heapRoomBytes()));
         }
         if (request.body() instanceof Request.MemoryShares) {
             ReplicaReserve reserve = host.reserve();

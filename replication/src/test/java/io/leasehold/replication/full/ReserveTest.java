@@ -19,17 +19,23 @@ import io.leasehold.structures.KeyOrder;
 import io.leasehold.structures.Leasehold;
 import io.leasehold.structures.RemoteHashMap;
 import io.leasehold.structures.Subscription;
+import io.leasehold.structures.internal.client.cluster.Peers;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.testkit.Await;
 import io.leasehold.testkit.RunSeed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -274,6 +280,29 @@ final class ReserveTest implements RunSeed.Reported {
             assertThat(untilRefused(batch -> write(orders, batch))).hasMessageContaining("node 2 has room for");
             cluster.start(2);
             awaitWrite(() -> IntStream.range(0, 40).forEach(batch -> write(orders, batch)));
+        }
+    }
+
+    /// The others keep its last report while it is away.
+    @Test
+    void aMemberThatStopsReportsTheSameSizesUntilItIsGone() {
+        try (TestCluster cluster = start(1)) {
+            Leasehold client = cluster.connect();
+            write(orders(client, 0), 0);
+            Session _ = fill(cluster, 0);
+            Peers peers = Replicas.raw(client.session()).peers();
+            Supplier<Optional<List<Long>>> sizes = () -> peers.describe(0, Duration.ofSeconds(5)).map(status -> List.of(status.roomBytes(),
+                    status.replicas().stream().mapToLong(NodeAnswer.Progress::storedBytes).sum()));
+            Set<List<Long>> reported = new HashSet<>(Set.of(sizes.get().orElseThrow()));
+
+            CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> cluster.stop(0), Thread.ofPlatform()::start);
+            Await.until(LONG, "it has stopped", () -> {
+                sizes.get().ifPresent(reported::add);
+                return stopped.isDone();
+            });
+
+            stopped.join();
+            assertThat(reported).hasSize(1);
         }
     }
 
