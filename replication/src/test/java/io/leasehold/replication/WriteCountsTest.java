@@ -166,8 +166,13 @@ final class WriteCountsTest {
     void aLoneWriteWakesOnlyTheseThreads() throws Exception {
         ProcessMeter.Effort effort = meter.effort(() -> write(1, LONE_WRITES, SHORT_VALUE));
         assertThat(effort.waits().get("SegmentedRaftLogWorker")).isGreaterThanOrEqualTo(LONE_WRITES);
-        Map<String, Long> woken = Maps.filterEntries(effort.waits(), kind -> !kind.getKey().contains("Compiler") && kind.getValue()
+        Map<String, Long> woken = Maps.filterEntries(effort.waits(), kind -> !isOfCompiler(kind.getKey()) && kind.getValue()
                 > LONE_WRITES / 2.0 + effort.seconds() * (BUSY_TIMERS.contains(kind.getKey()) ? BUSY_WAITS_PER_SECOND : WAITS_PER_SECOND));
         assertThat(woken.keySet()).as("the woken ones of %s", effort).isSubsetOf(THREADS_OF_A_WRITE);
+    }
+
+    /// The JVM replays the profiles of its AOT cache for the compiler whenever it has initialised a class.
+    private static boolean isOfCompiler(String thread) {
+        return thread.contains("Compiler") || thread.equals("Training replay thread");
     }
 }
