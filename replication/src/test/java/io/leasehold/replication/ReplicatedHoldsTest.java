@@ -83,6 +83,12 @@ final class ReplicatedHoldsTest {
         return (NodeAnswer.Lock) send(raw, request).answer();
     }
 
+    /// A hold that nobody renews outlasts many rounds, in one of which each follower hears of the leader's log.
+    private static void assertGrantsAndOutwaitGrace(ClusterClient raw, String lock) {
+        assertThat(ask(raw, new LockRequest.Acquire(lock, UUID.randomUUID())).isMet()).as("%s is granted", lock).isTrue();
+        Await.until(LONG, "the hold is over", () -> ask(raw, new LockRequest.Await(lock, 1000)).isMet());
+    }
+
     /// A new cluster takes a moment to find out that all its members can apply claims.
     private static Leasehold ready(Leasehold client) {
         ClusterClient raw = Replicas.raw(client.session());
@@ -184,13 +190,15 @@ final class ReplicatedHoldsTest {
             Leasehold client = ready(patient(cluster));
             RemoteLock held = acquired(client, "report");
             ClusterClient raw = Replicas.raw(client.session());
+            // A founder that came late has joined as a new member, and so has a grace too.
+            assertGrantsAndOutwaitGrace(raw, "order");
             for (int node : cluster.all()) {
                 cluster.stop(node);
+                // If its hand-over has failed, the member could win the election, and then no leader would vouch for its log.
+                assertThat(Replicas.leader(client, 0)).isNotEqualTo(node);
                 cluster.start(node);
                 Replicas.awaitInSync(client, 0, 0, 1, 2);
-                // A hold that nobody renews outlasts many rounds, in one of which the member hears of the leader's log.
-                assertThat(ask(raw, new LockRequest.Acquire("order-" + node, UUID.randomUUID())).isMet()).isTrue();
-                Await.until(LONG, "the hold is over", () -> ask(raw, new LockRequest.Await("order-" + node, 1000)).isMet());
+                assertGrantsAndOutwaitGrace(raw, "order-" + node);
             }
             acquired(client, "free").unlock();
             assertThat(patient(cluster).lock("report").tryLock()).isFalse();
