@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ final class ClusterBootstrap {
     private String explained = "";
     private volatile String awaited = "";
     private boolean isAdmitted;
+    private Future<Map<String, Long>> lateClusters = CompletableFuture.completedFuture(Map.of());
 
     /// @param listed the addresses that the node was started with; empty for a single node
     /// @param own `null` if an operator admits the node
@@ -136,6 +138,19 @@ final class ClusterBootstrap {
             isAdmitted = true;
         }
         return isAdmitted;
+    }
+
+    /// Repeats the check of [#tryAdmit] for the listed nodes that start or respond later. It asks in the background, and checks the
+    /// responses in a later call.
+    ///
+    /// @throws UncheckedIOException if most of them belong to other clusters
+    void recheckCluster(Relocation relocation) {
+        if (lateClusters.state() == Future.State.SUCCESS) {
+            relocation.requireOwnCluster(lateClusters.resultNow().values());
+        }
+        if (lateClusters.isDone()) {
+            lateClusters = CompletableFuture.supplyAsync(this::clusters, Threads.upkeep("leasehold-admission")::start);
+        }
     }
 
     /// Tries once to found a cluster or to join one, and notes success in the directory.

@@ -4,11 +4,14 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.replication.disk.DataDirectory;
 import io.leasehold.replication.disk.DirectoryIdentity;
+import io.leasehold.replication.provenance.Relocation;
 import io.leasehold.replication.provenance.Witnesses;
 import io.leasehold.replication.raft.Activity;
 import io.leasehold.replication.raft.Groups;
+import io.leasehold.replication.raft.Proposer;
 import io.leasehold.replication.stream.OutgoingStreams;
 import io.leasehold.structures.internal.client.cluster.ClusterClient;
+import io.leasehold.structures.internal.replicated.protocol.Place;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -41,7 +44,7 @@ final class MemberUpkeep {
 
     /// What has a part in each round, besides the groups.
     record Duties(Announcer announcer, TokenFloor tokens, RestartGrace grace, HoldRevoker revoker, Witnesses witnesses,
-            PeerMonitor neighbours, PeerLimits limits, OutgoingStreams streams) {
+            Relocation relocation, PeerMonitor neighbours, PeerLimits limits, OutgoingStreams streams) {
     }
 
     /// @param stopping ends the thread when it opens
@@ -95,6 +98,7 @@ final class MemberUpkeep {
     private boolean keepUntilRemoved(Groups groups, Duties duties) throws InterruptedException {
         GroupReconciler reconciler = new GroupReconciler(data, groups, admission, duties.neighbours, client, health);
         boolean isIdle = false;
+        boolean hasKnownLeader = false;
         for (long round = 0; reconciler.round(); round++) {
             duties.tokens.round(groups);
             duties.grace.round(groups, client.peers());
@@ -104,7 +108,12 @@ final class MemberUpkeep {
             }
             duties.announcer.announce(client.peers().layout());
             duties.witnesses.round(groups);
+            hasKnownLeader = hasKnownLeader || knowsLeader(groups);
             if (isIdle || round % ROUNDS_PER_POLL == 0) {
+                // A member that has found its cluster waits for that, whoever takes over its addresses.
+                if (!hasKnownLeader && duties.neighbours.missesAny()) {
+                    admission.recheckCluster(duties.relocation);
+                }
                 duties.neighbours.poll(!groups.where(structures -> !structures.objects().isEmpty()).isEmpty(), duties.witnesses::poll);
                 duties.limits.store();
                 duties.streams.closeUnused();
@@ -118,6 +127,11 @@ final class MemberUpkeep {
             }
         }
         return true;
+    }
+
+    private static boolean knowsLeader(Groups groups) {
+        Proposer own = groups.proposer(Place.CATALOGUE.group());
+        return own != null && own.lead().isPresent();
     }
 
     /// A full disk need not stop the member for this, since 0.5.0 also stops at the first entry that it cannot read.

@@ -386,7 +386,7 @@ public final class ReplicationNode implements DurableNode.Embedded {
         }
         MemberUpkeep keeper = new MemberUpkeep(data, admission, client, health, activity, stopping);
         keeper.start(admit, () -> Objects.requireNonNullElseGet(groups, () -> startGroups(others, surroundings)),
-                new MemberUpkeep.Duties(new Announcer(node), tokens, grace, revoker, witnesses, neighbours, limits, streams),
+                new MemberUpkeep.Duties(new Announcer(node), tokens, grace, revoker, witnesses, relocation, neighbours, limits, streams),
                 this::closeInBackground, this::fail);
         closers.push(() -> stop(keeper, neighbours));
         if (stopping.getCount() == 0) {

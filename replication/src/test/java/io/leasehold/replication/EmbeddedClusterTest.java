@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -245,6 +246,20 @@ final class EmbeddedClusterTest {
         empty.parallelStream().forEach(Leasehold::close);
         start(instance(0, 3).lazy());
         assertThat(stock(start(instance(2, 3).lazy()))).containsEntry("nails", 7L);
+    }
+
+    @Test
+    void itAlsoRefusesThatClusterIfItsMembersRespondLate() {
+        startThree(builder -> builder).parallelStream().forEach(Leasehold::close);
+        Supplier<List<Leasehold>> startEmpty = () -> Stream.of(0, 1)
+                .map(number -> start(instance(number, addresses.subList(0, 3), "empty" + number).lazy())).toList();
+        startEmpty.get().stream().map(EmbeddedClusterTest::ready).toList().parallelStream().forEach(Leasehold::close);
+        Leasehold old = start(instance(2, 3).lazy());
+
+        List<Leasehold> empty = startEmpty.get();
+
+        assertThat(member(old).whenEnded()).failsWithin(LONG).withThrowableThat().withMessageContaining("another cluster");
+        empty.forEach(EmbeddedClusterTest::ready);
     }
 
     @Test
