@@ -52,23 +52,25 @@
     <test.excluded.tag>unused</test.excluded.tag>
     <test.malloc/>
 
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <caffeine.version>3.3.1</caffeine.version>
     <!-- 2.1 is the last one; the metadata of the repository stop at 2.0. -->
     <disni.version>2.1</disni.version>
     <guava.version>33.8.0-jre</guava.version>
-    <hash4j.version>0.31.0</hash4j.version>
-    <jackson.version>2.21.9</jackson.version>
+    <hash4j.version>0.32.0</hash4j.version>
+    <!-- JacksonCodec takes a mapper of Jackson 2. -->
+    <jackson.version>2.23.1</jackson.version>
     <jmh.version>1.37</jmh.version>
     <!-- Stays at 1.9.3: later releases carry other terms of use. -->
     <jqwik.version>1.9.3</jqwik.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <junit.version>5.14.4</junit.version>
-    <micrometer.version>1.14.5</micrometer.version>
+    <junit.version>5.14.5</junit.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <!-- 3.3.1 reads a group's first voters from a new file, raft-meta.bootstrap, which the checks of a data directory do not cover. -->
     <ratis.version>3.3.0</ratis.version>
-    <slf4j.version>2.0.18</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <spymemcached.version>2.12.3</spymemcached.version>
   </properties>
 
@@ -118,6 +120,8 @@
       <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version></dependency>
       <!-- Meters: what monitoring systems of the JVM read. -->
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
+      <!-- Ratis and the binding of its log ask for different releases. -->
+      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <!-- Client of the memcached through which the nodes of a cluster find one another. -->
       <dependency><groupId>net.spy</groupId><artifactId>spymemcached</artifactId><version>${spymemcached.version}</version></dependency>
       <!-- The verbs API that DiSNI's users write against, without its logging and its command line. -->
@@ -138,22 +142,14 @@
       <plugins>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin><artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version></plugin>
-        <plugin><artifactId>maven-source-plugin</artifactId><version>3.4.0</version></plugin>
+        <plugin><artifactId>maven-source-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
-
-        <!-- Maven may run on 17; everything is compiled and tested by JDK 25 or newer. -->
-        <plugin>
-          <artifactId>maven-toolchains-plugin</artifactId>
-          <version>3.3.0</version>
-          <executions><execution><goals><goal>select-jdk-toolchain</goal></goals></execution></executions>
-          <configuration><version>[25,)</version></configuration>
-        </plugin>
 
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
@@ -164,9 +160,6 @@
             <compilerArgs>
               <arg>-Xlint:all,-processing,-requires-automatic</arg>
               <arg>${javac.strictness}</arg>
-              <!-- A Maven on another JDK forks a javac that lives for seconds, too short to gain from the optimising compiler. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
             <!-- Tests compile as they run: on the class path. Main code is compiled as modules all the same. -->
             <useModulePath>false</useModulePath>
@@ -175,7 +168,7 @@
 
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <includes>
               <include>**/*Test.java</include>
@@ -203,14 +196,21 @@
 
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
           <executions>
             <execution>
               <id>reproducible-build</id>
               <goals><goal>enforce</goal></goals>
               <configuration>
                 <rules>
-                  <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
+                  <requireJavaVersion>
+                    <version>[25,)</version>
+                    <message>Leasehold needs JDK 25 or newer. Set JAVA_HOME to one.</message>
+                  </requireJavaVersion>
+                  <requireMavenVersion>
+                    <version>[3.10,)</version>
+                    <message>Leasehold needs Maven 3.10 or newer. Use ./mvnw, which fetches it.</message>
+                  </requireMavenVersion>
                   <requirePluginVersions/>
                   <dependencyConvergence/>
                 </rules>
@@ -244,11 +244,6 @@
       <id>untested-jdk</id>
       <activation><jdk>[26,)</jdk></activation>
       <properties><javac.strictness>-Xlint:-options</javac.strictness></properties>
-    </profile>
-    <profile>
-      <id>maven-on-another-jdk</id>
-      <activation><jdk>(,25)</jdk></activation>
-      <build><plugins><plugin><artifactId>maven-toolchains-plugin</artifactId></plugin></plugins></build>
     </profile>
     <profile>
       <id>quick-tier</id>
@@ -312,30 +307,6 @@
               <detectOfflineLinks>false</detectOfflineLinks>
               <additionalJOptions>-J-XX:TieredStopAtLevel=1</additionalJOptions>
             </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <id>module-descriptor</id>
-      <activation><file><exists>${basedir}/src/main/java/module-info.java</exists></file></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <!-- The jar tool of a Maven running on 17 cannot read a descriptor of version 69 (JDK 25). -->
-                <id>module-descriptor</id>
-                <phase>process-classes</phase>
-                <goals><goal>compile</goal></goals>
-                <configuration>
-                  <release>17</release>
-                  <includes><include>module-info.java</include></includes>
-                  <compilerArgs combine.self="override"/>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

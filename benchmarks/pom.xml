@@ -15,18 +15,19 @@
 
   <!-- Versions stand here and not in the parent, and no BOM is imported: who builds only the examples fetches none of this. -->
   <properties>
+    <!-- The dependencies of 2026.3 do not all resolve. -->
     <chronicle-map.version>2026.1</chronicle-map.version>
-    <grpc.version>1.70.0</grpc.version>
-    <hazelcast.version>5.5.0</hazelcast.version>
+    <grpc.version>1.86.0</grpc.version>
+    <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <infinispan.version>15.2.6.Final</infinispan.version>
-    <jedis.version>6.2.0</jedis.version>
-    <jetcd.version>0.8.5</jetcd.version>
-    <lettuce.version>6.8.1.RELEASE</lettuce.version>
-    <netty.version>4.1.124.Final</netty.version>
-    <!-- A release for Netty 4.1, which the other peers need. -->
-    <redisson.version>3.52.0</redisson.version>
-    <xchart.version>3.8.8</xchart.version>
+    <infinispan.version>16.0.12</infinispan.version>
+    <jedis.version>8.0.2</jedis.version>
+    <jetcd.version>0.8.7</jetcd.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <redisson.version>4.9.0</redisson.version>
+    <smallrye.version>2.13.8</smallrye.version>
+    <xchart.version>4.0.4</xchart.version>
     <ycsb.version>0.17.0</ycsb.version>
     <!-- The tests often wait for child processes and their timeouts. -->
     <forkCount>2</forkCount>
@@ -37,6 +38,7 @@
       <!-- Lettuce and Infinispan ask for different releases of Netty, whose parts have to be of one. -->
       <dependency><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>${netty.version}</version></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-codec-base</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-codec-dns</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty.version}</version></dependency>
@@ -45,22 +47,40 @@
       <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty.version}</version></dependency>
-      <!-- The same within the trees of Jedis, Guava and Infinispan. -->
-      <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>2.18.3</version></dependency>
+      <!-- The same within the trees of Jedis, Lettuce, Guava and Infinispan. -->
+      <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
       <dependency>
-        <groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.52.0</version>
+        <groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.54.0</version>
       </dependency>
-      <dependency><groupId>org.jboss.logging</groupId><artifactId>jboss-logging</artifactId><version>3.6.1.Final</version></dependency>
-      <dependency><groupId>org.wildfly.common</groupId><artifactId>wildfly-common</artifactId><version>1.7.0.Final</version></dependency>
-      <!-- The same for jetcd, whose gRPC and Vert.x differ, and for SLF4J, which Ratis needs in version 2. -->
+      <dependency><groupId>org.jboss.logging</groupId><artifactId>jboss-logging</artifactId><version>3.6.3.Final</version></dependency>
+      <dependency><groupId>org.wildfly.common</groupId><artifactId>wildfly-common</artifactId><version>2.0.1</version></dependency>
+      <dependency>
+        <groupId>io.smallrye.common</groupId><artifactId>smallrye-common-annotation</artifactId><version>${smallrye.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.common</groupId><artifactId>smallrye-common-constraint</artifactId><version>${smallrye.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.common</groupId><artifactId>smallrye-common-cpu</artifactId><version>${smallrye.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.smallrye.common</groupId><artifactId>smallrye-common-function</artifactId><version>${smallrye.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>redis.clients.authentication</groupId><artifactId>redis-authx-core</artifactId><version>0.2.0</version>
+      </dependency>
+      <!-- The same for jetcd, whose gRPC and Vert.x differ. -->
       <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-handler-proxy</artifactId><version>${netty.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId><version>${grpc.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-core</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>${grpc.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>${grpc.version}</version></dependency>
-      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.13.1</version></dependency>
-      <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId><version>${grpc.version}</version></dependency>
+      <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.25.9</version></dependency>
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.15.0</version></dependency>
       <!-- The same within the tree of Chronicle Map. -->
       <dependency><groupId>net.openhft</groupId><artifactId>chronicle-bytes</artifactId><version>2026.3</version></dependency>
       <dependency><groupId>net.openhft</groupId><artifactId>chronicle-core</artifactId><version>2026.3</version></dependency>

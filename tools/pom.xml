@@ -15,8 +15,8 @@
 
   <properties>
     <forkCount>2</forkCount>
-    <gson.version>2.13.2</gson.version>
-    <jline.version>4.6.0</jline.version>
+    <gson.version>2.15.0</gson.version>
+    <jline.version>4.7.1</jline.version>
   </properties>
 
   <dependencies>

@@ -91,5 +91,5 @@ jobs:
           distribution: temurin
           java-version: '25'
           cache: maven
-      - run: mvn -B -ntp -Dmaven.test.skip=true package -pl tools,examples -am
+      - run: ./mvnw -B -ntp -Dmaven.test.skip=true package -pl tools,examples -am
       - run: .github/through-java.sh

@@ -38,13 +38,16 @@ MESSAGE
   return 1
 }
 
-# prepare_maven JDK: has mvn run on that JDK, so that one warm javac compiles all modules. Without one on PATH, mvn is the wrapper in `root`.
+# maven_suits: whether the mvn on PATH is of version 3.10 or newer.
+maven_suits() { [[ "$(mvn -B --version 2>/dev/null </dev/null)" =~ Apache\ Maven\ (3\.[1-9][0-9]|[4-9]) ]]; }
+
+# prepare_maven JDK: has mvn run on that JDK. Unless the one on PATH suits, mvn is the wrapper in `root`.
 prepare_maven() {
-  # shellcheck disable=SC2154,SC2317,SC2329
-  command -v mvn >/dev/null || mvn() { "$root/mvnw" "$@"; }
   export JAVA25_HOME=$1 JAVA_HOME=$1
   # Maven's own libraries use Unsafe, and JDK 25 would warn of that in each run.
   export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
+  # shellcheck disable=SC2154,SC2317,SC2329
+  maven_suits || mvn() { "$root/mvnw" "$@"; }
 }
 
 # use_utf8_unless_told: without a locale, as under cron, Java would garble each argument that is not ASCII.

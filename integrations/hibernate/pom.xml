@@ -24,7 +24,7 @@
     <dependency>
       <groupId>org.hibernate.orm</groupId>
       <artifactId>hibernate-core</artifactId>
-      <version>7.4.15.Final</version>
+      <version>7.4.18.Final</version>
       <scope>provided</scope>
     </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
@@ -36,7 +36,7 @@
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
-      <version>2.5.252</version>
+      <version>2.6.260</version>
       <scope>test</scope>
     </dependency>
     <!-- Waits for a condition, and cuts connections. -->

@@ -15,12 +15,10 @@
   <description>A client, caches, HTTP sessions, health and meters for Spring Boot</description>
 
   <properties>
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <!-- The oldest that it supports, with that one's Spring Framework. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring6.version>6.2.19</spring6.version>
-    <!-- That of Spring Boot. -->
-    <micrometer.version>1.18.0</micrometer.version>
     <maven.compiler.parameters>true</maven.compiler.parameters>
   </properties>
 
@@ -55,7 +53,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.21</version>
+      <version>2.23</version>
       <optional>true</optional>
     </dependency>
     <!-- The cache meters, for an application with Micrometer. -->
@@ -82,14 +80,14 @@
     <dependency>
       <groupId>io.projectreactor</groupId>
       <artifactId>reactor-core</artifactId>
-      <version>3.8.7</version>
+      <version>3.9.1</version>
       <optional>true</optional>
     </dependency>
     <!-- Its filter, which tells when a request ends. -->
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-web</artifactId>
-      <version>7.1.0</version>
+      <version>7.1.1</version>
       <optional>true</optional>
     </dependency>
     <!-- Hands the client to leasehold-hibernate, for an application that adds that. It also brings Spring's transactions. -->
@@ -103,7 +101,7 @@
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>
-      <version>7.2.0</version>
+      <version>7.2.1</version>
       <optional>true</optional>
     </dependency>
     <!-- @NullMarked and @Nullable in signatures; optional at run time. -->
@@ -141,14 +139,14 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-webflux</artifactId>
-      <version>7.1.0</version>
+      <version>7.1.1</version>
       <scope>test</scope>
     </dependency>
     <!-- Users and tokens as values. -->
     <dependency>
       <groupId>org.springframework.security</groupId>
       <artifactId>spring-security-core</artifactId>
-      <version>7.2.0</version>
+      <version>7.2.1</version>
       <scope>test</scope>
     </dependency>
     <!-- Starts contexts. -->
@@ -170,28 +168,28 @@
     <dependency>
       <groupId>org.springframework.data</groupId>
       <artifactId>spring-data-commons</artifactId>
-      <version>4.2.0</version>
+      <version>4.2.1</version>
       <scope>test</scope>
     </dependency>
     <!-- What HitSpeed compares with, in Spring Boot's versions. -->
     <dependency>
       <groupId>org.springframework.data</groupId>
       <artifactId>spring-data-redis</artifactId>
-      <version>4.2.0</version>
+      <version>4.2.1</version>
       <scope>test</scope>
     </dependency>
     <!-- Its default driver. -->
     <dependency>
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
-      <version>7.8.0.RELEASE</version>
+      <version>7.9.0.RELEASE</version>
       <scope>test</scope>
     </dependency>
     <!-- The database of the tests. -->
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
-      <version>2.5.252</version>
+      <version>2.6.260</version>
       <scope>test</scope>
     </dependency>
     <!-- Checks that the integrations use only the public API. -->
@@ -299,7 +297,7 @@
                   <groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><version>3.5.7</version>
                 </artifactItem>
                 <artifactItem>
-                  <groupId>org.apache.tomcat.embed</groupId><artifactId>tomcat-embed-core</artifactId><version>10.1.55</version>
+                  <groupId>org.apache.tomcat.embed</groupId><artifactId>tomcat-embed-core</artifactId><version>10.1.63</version>
                 </artifactItem>
               </artifactItems>
             </configuration>

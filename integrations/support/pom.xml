@@ -33,7 +33,7 @@
     <dependency>
       <groupId>org.objenesis</groupId>
       <artifactId>objenesis</artifactId>
-      <version>3.4</version>
+      <version>3.7</version>
     </dependency>
     <!-- Bounds the descriptions of classes that a reader remembers. -->
     <dependency>

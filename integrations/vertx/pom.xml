@@ -15,7 +15,7 @@
   <description>A cluster manager for Vert.x 5</description>
 
   <properties>
-    <vertx.version>5.2.3</vertx.version>
+    <vertx.version>5.2.5</vertx.version>
   </properties>
 
   <dependencies>

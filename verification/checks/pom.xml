@@ -15,9 +15,9 @@
   <description>Static analysis of new code, and compatibility with the releases; never shipped. See docs/CONTRIBUTING.md</description>
 
   <properties>
-    <errorprone.version>2.50.0</errorprone.version>
-    <japicmp.version>0.23.1</japicmp.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <japicmp.version>1.1.0</japicmp.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- The tests across versions often wait. -->
     <forkCount>2</forkCount>
   </properties>

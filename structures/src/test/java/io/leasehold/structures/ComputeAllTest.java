@@ -27,7 +27,7 @@ final class ComputeAllTest {
         try (TestCluster deployment = Clusters.start(nodes, link)) {
             List<RemoteHashMap<Integer, Integer>> maps = Stream.generate(() -> RemoteHashMap.open(deployment.session(Clusters.WRITER),
                     "map", Codec.INT, Codec.INT, MapWorld.OPTIONS)).limit(2).toList();
-            List<Integer> twice = Stream.concat(KEYS.stream(), KEYS.stream()).sorted().toList();
+            List<Integer> twice = KEYS.stream().flatMap(key -> Stream.of(key, key)).sorted().toList();
 
             maps.stream().map(map -> CompletableFuture.runAsync(() -> map.computeAll(twice, (_, count) -> count == null ? 1 : count + 1),
                     Thread.ofPlatform()::start)).toList().forEach(CompletableFuture::join);

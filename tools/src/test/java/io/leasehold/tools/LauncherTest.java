@@ -105,6 +105,17 @@ final class LauncherTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"3.10.0, installed", "3.11.2, installed", "4.0.0, installed", "3.9.16, wrapper", "3.8.7, wrapper", "'', wrapper"})
+    void theWrapperStandsInForAMavenBefore310(String version, String chosen) throws Exception {
+        assertThat(bash(Map.of("VERSION", version), """
+                mkdir bin; echo 'echo wrapper' >mvnw
+                echo '[ "$1" = validate ] && echo installed || echo "Apache Maven $VERSION (4234)"' >bin/mvn; chmod +x mvnw bin/mvn
+                root=$PWD PATH=$PWD/bin:$PATH
+                prepare_maven home; mvn validate
+                """)).isEqualTo(chosen);
+    }
+
+    @ParameterizedTest
     @CsvSource({"25.0.3, false", "26, true"})
     void onlyAnUntestedJvmMayIgnoreAFlag(String version, boolean ignores) throws Exception {
         String command = bash(Map.of("VERSION", version), """

@@ -16,9 +16,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
-import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.CategoryChart;
 import org.knowm.xchart.CategoryChartBuilder;
+import org.knowm.xchart.ChartEncoder;
 import org.knowm.xchart.style.Styler;
 
 /// The results of `bench everyday`, as a table, as targets and as a plot. Not thread-safe.
@@ -145,12 +145,12 @@ public final class EverydayReport {
                 .title("Leasehold's default options on the software fabric").yAxisTitle("speed as a multiple of Jedis").build();
         // XChart centres a rotated label under its bars, so only an upright one points at them.
         chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.OutsideE).setChartBackgroundColor(Color.WHITE);
-        chart.getStyler().setyAxisTickLabelsFormattingFunction(exponent -> new BigDecimal(Math.pow(2, exponent), new MathContext(2))
+        chart.getStyler().setYAxisTickLabelsFormattingFunction(exponent -> new BigDecimal(Math.pow(2, exponent), new MathContext(2))
                 .toPlainString());
         for (String subject : subjects) {
             chart.addSeries(subject, lines.stream().map(Line::label).toList(),
                     lines.stream().map(line -> DoubleMath.log2(ratio(line, subject, BASELINE))).toList());
         }
-        BitmapEncoder.saveBitmap(chart, file.toString(), BitmapEncoder.BitmapFormat.PNG);
+        ChartEncoder.saveChart(chart, file.toString(), "png");
     }
 }

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.knowm.xchart.BitmapEncoder;
 import org.knowm.xchart.CategoryChart;
 import org.knowm.xchart.CategoryChartBuilder;
+import org.knowm.xchart.ChartEncoder;
 import org.knowm.xchart.style.Styler;
 
 /// Bars of medians with half the distance between the quartiles, one colour a subject, on a logarithmic axis.
@@ -48,7 +48,7 @@ final class Plot {
         double lowest = cells.stream().flatMap(cell -> subjects.stream().flatMap(subject -> results.spread(subject, cell, metric).stream()))
                 .mapToDouble(spread -> spread.median() - halfSpread(spread)).min().orElse(1);
         chart.getStyler().setYAxisMin(Math.pow(10, Math.floor(Math.log10(lowest))));
-        BitmapEncoder.saveBitmap(chart, file.toString(), BitmapEncoder.BitmapFormat.PNG);
+        ChartEncoder.saveChart(chart, file.toString(), "png");
     }
 
     /// Less than the median: a logarithmic axis has no zero.

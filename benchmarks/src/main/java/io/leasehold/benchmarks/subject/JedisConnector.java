@@ -35,6 +35,8 @@ import redis.clients.jedis.util.KeyValue;
 ///
 /// @param awaitedReplicas how many replicas must acknowledge a map's `set` before it returns
 /// @param isPooled whether threads borrow from a pool of 64 connections, as in an application, or each has its own, which is faster
+// The successor of JedisPool lends no Jedis, which the other mode uses too, and that of ssl() takes no SSLContext.
+@SuppressWarnings("deprecation")
 record JedisConnector(String host, int port, int awaitedReplicas, boolean isPooled, @Nullable TlsFiles tls) implements Connector {
     private static final double NANOS = 1e9;
     /// A sync on a busy disk can take longer than the default timeout.

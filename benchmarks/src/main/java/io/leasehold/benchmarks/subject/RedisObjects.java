@@ -5,6 +5,7 @@ import io.leasehold.benchmarks.workload.Connector;
 import io.leasehold.benchmarks.workload.ObjectWorkload;
 import java.util.function.Consumer;
 import redis.clients.jedis.Pipeline;
+import redis.clients.jedis.params.ZRangeParams;
 
 /// The structures of [ObjectWorkload] in a [ReplicatedRedis]: strings, a set for each vertex, and a sorted set.
 public final class RedisObjects implements ObjectWorkload.Store {
@@ -56,6 +57,6 @@ public final class RedisObjects implements ObjectWorkload.Store {
 
     @Override
     public int top() {
-        return client.exchange(jedis -> jedis.zrevrangeWithScores(VOTES, 0, ObjectWorkload.TOP - 1)).size();
+        return client.exchange(jedis -> jedis.zrangeWithScores(VOTES, new ZRangeParams(0, ObjectWorkload.TOP - 1).rev())).size();
     }
 }

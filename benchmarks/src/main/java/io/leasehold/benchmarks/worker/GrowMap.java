@@ -14,6 +14,7 @@ public record GrowMap(long entries, int valueBytes) implements Task<Long> {
     private static final int BATCH = 1024;
 
     @Override
+    @SuppressWarnings("UndefinedEquals") // Each key is a new array, and putAll only iterates.
     public Long perform(Workbench workbench) {
         Session session = workbench.client(SessionClient.class).session();
         Records records = new Records(valueBytes);

@@ -187,6 +187,7 @@ final class JCache<K, V> implements Cache<K, V> {
     }
 
     @Override
+    @SuppressWarnings("UndefinedEquals") // Each key has an array of its own, and the cache only iterates over them.
     public void putAll(Map<? extends K, ? extends V> map) {
         checkOpen();
         Map<K, V> all = new LinkedHashMap<>(map);

@@ -62,7 +62,8 @@ final class NodeHealth {
             troubles.put("nodes", "no response within " + timeout.toMillis() + " ms");
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-            return Map.of("nodes", "the check was interrupted");
+            troubles.put("nodes", "the check was interrupted");
+            return troubles;
         }
         for (FailSafeCache cache : caches.all()) {
             if (troubles.isEmpty()) {

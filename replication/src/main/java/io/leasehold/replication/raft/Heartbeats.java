@@ -137,7 +137,7 @@ final class Heartbeats {
         if (peers.call(member, request, node.timeouts().append()).answer() instanceof NodeAnswer.Data(byte[] response)) {
             Iterator<Boolean> confirmed = Decoder.read(response, in -> in.list(Decoder::bool)).iterator();
             followers.removeIf(_ -> !confirmed.next());
-            return followers;
+            return List.copyOf(followers);
         }
         return List.of();
     }

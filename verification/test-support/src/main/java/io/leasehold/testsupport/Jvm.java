@@ -100,7 +100,7 @@ public final class Jvm {
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, mainClass));
         command.addAll(arguments);
-        return command;
+        return List.copyOf(command);
     }
 
     /// With an agent or a changed module graph, the JVM would drop the cache, and the JDK's own archive with it.

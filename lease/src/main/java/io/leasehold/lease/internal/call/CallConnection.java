@@ -60,6 +60,7 @@ public final class CallConnection implements AutoCloseable {
     ///
     /// @param queuePairs creates the queue pair in `domain`
     /// @throws RdmaException if the device lacks the resources; then nothing is left open
+    @SuppressWarnings("MustBeClosedChecker") // The closers own the arena.
     public CallConnection(RdmaDevice device, ProtectionDomain domain, Function<QueuePairOptions, QueuePair> queuePairs) {
         try {
             Arena arena = Arena.ofShared();

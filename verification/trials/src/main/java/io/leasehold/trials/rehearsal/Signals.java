@@ -108,7 +108,8 @@ record Signals(Site site) {
         List<Members.Member> members = observer.members().list();
         Members.Member member = members.stream().filter(one -> one.node() == node.number() && one.isResponding()).findAny().orElse(null);
         if (member == null) {
-            return List.of("clients do not reach it among " + members);
+            found.add("clients do not reach it among " + members);
+            return found;
         }
         for (Members.Replica replica : member.replicas()) {
             String group = "group=\"" + replica.group() + "\"";

@@ -98,7 +98,7 @@ final class EnginePermit implements EngineHeapLock.Guest {
     }
 
     /// Returns the response to a request that may wait, or `null` if the permit has ended and the engine has not seen the request.
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal by identity, and that is the intended test.
+    @SuppressWarnings("UndefinedEquals") // Futures are equal by identity, and that is the intended test.
     @Nullable CompletableFuture<byte[]> park(ByteBuffer request) {
         residence.enter(this);
         try {

@@ -31,7 +31,8 @@ final class StreamLoop {
     private static final int LONG_SLEEPS = 4;
     /// While only shared memory is busy, the loop makes system calls once in so many rounds.
     private static final int ROUNDS_PER_SELECT = 32;
-    private static final long SHRINK_NANOS = 1_000_000_000;
+    private static final long SHRINK_MILLIS = 1000;
+    private static final long SHRINK_NANOS = TimeUnit.MILLISECONDS.toNanos(SHRINK_MILLIS);
     /// Nothing announces a one-sided write, so the loop looks at the requests that wait so often.
     private static final long HOLD_POLL_MILLIS = 1;
 
@@ -222,8 +223,7 @@ final class StreamLoop {
         // A poll of the selector may have consumed the wake-up that belongs to a task.
         if (awake.isEmpty() && tasks.isEmpty() && !isClosed) {
             patienceNanos = Math.max(PATIENCE_MIN_NANOS, patienceNanos / 2);
-            selector.select(onSelected, !holders.isEmpty() ? HOLD_POLL_MILLIS
-                    : hasGrownBuffers ? TimeUnit.NANOSECONDS.toMillis(SHRINK_NANOS) : 0);
+            selector.select(onSelected, !holders.isEmpty() ? HOLD_POLL_MILLIS : hasGrownBuffers ? SHRINK_MILLIS : 0);
             longSleeps = clock.getAsLong() - busyNanos > PATIENCE_MAX_NANOS ? Math.min(LONG_SLEEPS, longSleeps + 1) : 0;
         } else {
             longSleeps = 0;

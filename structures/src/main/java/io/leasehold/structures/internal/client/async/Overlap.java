@@ -40,7 +40,7 @@ public final class Overlap {
             jobs.forEach(Overlap::awaitEnd);
             jobs.forEach(job -> results.add(Threads.await(job)));
         }
-        return results;
+        return List.copyOf(results);
     }
 
     private static void awaitEnd(CompletableFuture<?> job) {

@@ -19,6 +19,7 @@ public final class Waiters {
 
     private final Supplier<CompletableFuture<?>> watches;
     // Guarded by this.
+    @SuppressWarnings("UndefinedEquals") // Futures are equal by identity, which tells the waiters apart.
     private final SequencedSet<CompletableFuture<?>> waiting = new LinkedHashSet<>();
     /// Completes, or is cancelled, when the running watch is over.
     private @Nullable CompletableFuture<?> watching;
@@ -65,7 +66,7 @@ public final class Waiters {
         return turn;
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal by identity, and that is the intended test.
+    @SuppressWarnings("UndefinedEquals") // Futures are equal by identity, and that is the intended test.
     private synchronized void remove(CompletableFuture<?> turn) {
         waiting.remove(turn);
     }

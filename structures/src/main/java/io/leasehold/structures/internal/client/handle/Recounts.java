@@ -146,7 +146,7 @@ final class Recounts {
                     differences.add(tally);
                 }
             }
-            return differences;
+            return List.copyOf(differences);
         }
     }
 

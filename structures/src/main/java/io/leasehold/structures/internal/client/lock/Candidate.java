@@ -97,7 +97,7 @@ public final class Candidate {
     }
 
     /// Completes with true when it leads, and with false when it never will. No action on it may block. A caller that leaves completes it.
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal by identity, and that is the intended test.
+    @SuppressWarnings("UndefinedEquals") // Futures are equal by identity, and that is the intended test.
     public CompletableFuture<Boolean> whenLeading() {
         CompletableFuture<Boolean> future = new CompletableFuture<>();
         waiting.add(future);

@@ -17,6 +17,7 @@ public final class SharedReads {
     private final Map<Position, Read> byPosition = new HashMap<>();
 
     private static final class Read {
+        @SuppressWarnings("UndefinedEquals") // Futures are equal by identity, which tells the readers apart.
         final Set<CompletableFuture<Optional<EventPage>>> readers = new LinkedHashSet<>();
         /// Completes when the last reader has left.
         final CompletableFuture<Boolean> left = new CompletableFuture<>();
@@ -49,7 +50,7 @@ public final class SharedReads {
         }
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are equal by identity, and that is the intended test.
+    @SuppressWarnings("UndefinedEquals") // Futures are equal by identity, and that is the intended test.
     private void leave(Position after, Read read, CompletableFuture<Optional<EventPage>> reader) {
         boolean isLast;
         synchronized (this) {

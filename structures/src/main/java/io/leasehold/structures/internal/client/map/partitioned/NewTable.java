@@ -43,7 +43,7 @@ public record NewTable(Session now, RemoteHeap root, RandomGenerator random) {
                 // It gets its share by `rebalance`.
             }
         }
-        return willing;
+        return List.copyOf(willing);
     }
 
     /// @param partitions 0 for the default
