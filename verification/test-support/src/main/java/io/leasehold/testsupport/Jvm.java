@@ -76,10 +76,10 @@ public final class Jvm {
     /// The command, for callers that put another program in front of it.
     public List<String> command() {
         if (launcher != null) {
-            return Stream.concat(Stream.of("env", "JAVA_HOME=" + System.getProperty("java.home"),
+            return new ArrayList<>(Stream.concat(Stream.of("env", "JAVA_HOME=" + System.getProperty("java.home"),
                     "LEASEHOLD_JAVA_OPTS=" + String.join(" ", options),
                     "LEASEHOLD_CLASS_PATH=" + (classPath.equals(CLASS_PATH) ? "" : classPath), launcher.toString(), mainClass),
-                    arguments.stream()).toList();
+                    arguments.stream()).toList());
         }
         List<String> command = new ArrayList<>(List.of(tool("java"), "--enable-native-access=ALL-UNNAMED",
                 "-D" + Tier.PROPERTY + "=" + Tier.NAME));
@@ -100,7 +100,7 @@ public final class Jvm {
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, mainClass));
         command.addAll(arguments);
-        return List.copyOf(command);
+        return command;
     }
 
     /// With an agent or a changed module graph, the JVM would drop the cache, and the JDK's own archive with it.
