@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import javassist.CtBehavior;
 import javassist.CtClass;
+import javassist.CtConstructor;
 
 /// Finds the changes between two jars that can break a program written against the older one.
 final class ApiComparison {
@@ -102,6 +103,9 @@ final class ApiComparison {
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
         options.setOldClassPath(classPath(oldJars));
         options.setNewClassPath(classPath(newJars));
+        // japicmp counts the loss of a package-private constructor as a break.
+        options.getFilters().getExcludes().add((BehaviorFilter) member -> member instanceof CtConstructor
+                && !Overloads.isVisible(member.getModifiers()));
         if (!guardsInternals) {
             options.getFilters().getExcludes().addAll(List.of((ClassFilter) ApiComparison::isInternal,
                     (BehaviorFilter) method -> method.hasAnnotation(InternalApi.class),

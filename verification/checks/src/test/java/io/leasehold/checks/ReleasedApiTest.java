@@ -101,6 +101,8 @@ final class ReleasedApiTest {
             class A { public void a() {} }  | class A {}                                               | REMOVED METHOD
             class A { public void a() {} }  | class A { public void a() throws Exception {} }          | NEW EXCEPTION
             class A { public void a() {} }  | class A { @InternalApi public void a() {} }              | REMOVED METHOD
+            class A { public A() {} }       | class A { A() {} }                                       | REMOVED CONSTRUCTOR
+            class A { protected A() {} }    | class A { private A() {} }                               | REMOVED CONSTRUCTOR
             class A { public class B {} }   | class A {}                                               | REMOVED CLASS
             interface A {}                  | interface A { void a(); }                                | NEW METHOD
             record A(int a) {}              | record A(int a, int b) { public A(int a) { this(a, 0); } } | components
@@ -147,6 +149,7 @@ final class ReleasedApiTest {
             class A {}                             | class A { public void a() {} public void a(int i) {} }
             class A extends ThreadLocal<A> {}      | class A extends ThreadLocal<A> { public void set(A a) {} }
             class A { void a() {} }                | class A { public void b() {} }
+            class A { A(int i) {} }                | class A { A(long l) {} }
             interface A {}                         | interface A { default void a() {} }
             class A { interface B { enum C {} } }  | class A {}
             final class A {}                       | sealed class A { static final class B extends A {} }
