@@ -32,6 +32,8 @@ public final class TrialProcess {
     public static void haltOnFailure() {
         Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
             failure.printStackTrace();
+            // The parent reports only the end of the log, which a long trace would fill.
+            System.err.println(failure);
             Runtime.getRuntime().halt(CRASHED);
         });
     }
