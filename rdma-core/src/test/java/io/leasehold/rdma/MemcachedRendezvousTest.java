@@ -16,6 +16,8 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -240,23 +242,21 @@ class MemcachedRendezvousTest implements RendezvousContract {
         }
     }
 
+    /// The threads of other tests' clients end some time after their shutdown, so only new threads count.
     @Test
-    void noThreadOutlivesTheUser() {
+    void noThreadOutlivesTheUser() throws InterruptedException {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        List<Thread> started;
         try (Rendezvous one = join("c")) {
             one.publish("v", new byte[] {1});
-            assertThat(Thread.getAllStackTraces().keySet()).filteredOn(thread -> thread.getName().contains("emcached")
-                    || thread.getName().contains("rendezvous")).allMatch(Thread::isDaemon);
+            started = Thread.getAllStackTraces().keySet().stream().filter(thread -> !before.contains(thread))
+                    .filter(thread -> thread.getName().contains("emcached") || thread.getName().contains("rendezvous")).toList();
+            assertThat(started).allMatch(Thread::isDaemon).anyMatch(thread -> thread.getName().contains("emcached"))
+                    .anyMatch(thread -> thread.getName().equals("leasehold-rendezvous-refresh"));
         }
-        Deadline deadline = Deadline.after(Duration.ofSeconds(10));
-        while (rendezvousThreads() > 0 && !deadline.passed()) {
-            deadline.pause(Duration.ofMillis(10));
+        for (Thread thread : started) {
+            assertThat(thread.join(LONG)).as("the end of %s", thread).isTrue();
         }
-        assertThat(rendezvousThreads()).isZero();
-    }
-
-    private static long rendezvousThreads() {
-        return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().contains("leasehold-rendezvous")).count();
     }
 
     private static Rendezvous connect(MemcachedConf conf) {
