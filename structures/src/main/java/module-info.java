@@ -28,6 +28,7 @@ module io.leasehold.structures {
     exports io.leasehold.structures.internal.protocol.map to io.leasehold.replication;
     exports io.leasehold.structures.internal.replicated.protocol to io.leasehold.replication, io.leasehold.tools;
     exports io.leasehold.structures.internal.retry to io.leasehold.replication;
+    exports io.leasehold.structures.internal.turns to io.leasehold.replication;
     exports io.leasehold.structures.internal.value to io.leasehold.replication;
 
     provides io.leasehold.lease.internal.resident.ResidentProvider with io.leasehold.structures.internal.node.provider.StructureProvider;

@@ -63,6 +63,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
     private final Health health;
     private final Exports exports;
     private final IncomingStreams streams;
+    private final ProposalTurns turns;
     /// Ratis may block, as to store a vote, and the thread of a session's connection must not.
     private final ExecutorService raftThreads =
             Executors.newCachedThreadPool(Threads.daemon("leasehold-raft").factory());
@@ -134,6 +135,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
         this.health = health;
         exports = new Exports(guard, raftThreads);
         streams = new IncomingStreams(data.identity().node(), this, clock);
+        turns = new ProposalTurns(clock, raftThreads);
     }
 
     @Override
@@ -447,7 +449,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                     : proposer.isUpgraded() ? proposer.propose(command, spec, call.bytes()) : now(Request.NOT_UPGRADED);
             case Request.Propose(Command command) -> command.operation() instanceof Operation.GiveBack
                     || (command.operation() instanceof Operation.Edits(List<Edit> edits) && Edit.needCurrent(edits))
-                    ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, call.bytes());
+                    ? proposeIfAllCurrent(call, command, proposer, spec) : proposeInTurn(call, command, proposer, spec);
             case Request.Fetch fetch -> spec.kind() == Spec.Kind.QUEUE || fetch.keys().size() > Operation.BATCH_MAX
                     ? now(Response.DECLINED.answer()) : proposer.fetch(fetch, spec, shortcuts);
             case Request.Clear clear -> Clearance.serve(clear, spec, proposer, host.members().pacing(), shortcuts);
@@ -456,6 +458,12 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
                 spec.hasEvents() ? proposer.events(events, spec) : now(new NodeAnswer.Invalid("'" + spec.name() + "' has no events"));
             default -> proposer.authorise(slot, spec);
         };
+    }
+
+    private CompletableFuture<Response> proposeInTurn(Origin call, Command command, Proposer proposer, Spec spec) {
+        // Two sessions with one hash code would only share their turns.
+        return turns.propose(System.identityHashCode(call.session()), spec, command.operation(),
+                () -> proposer.propose(command, spec, call.bytes()));
     }
 
     /// The client falls back to an older operation after a refusal, so only the leader may refuse.
@@ -490,7 +498,7 @@ final class ReplicationProvider implements CallProvider, StreamHandler, Incoming
             NodeAnswer refusal = objects.refusal(spec, invoke.operation(), () -> isFull(call, invoke, bytes), proposer::isUpgraded);
             boolean isRevised = Objects.requireNonNull(host.groups()).catalogue().locks().takesClaims();
             return refusal != null ? now(refusal) : !isRevised && objects.needsCurrent(spec, invoke.operation())
-                    ? proposeIfAllCurrent(call, command, proposer, spec) : proposer.propose(command, spec, bytes);
+                    ? proposeIfAllCurrent(call, command, proposer, spec) : proposeInTurn(call, command, proposer, spec);
         }
         if (body instanceof Request.Propose(Command command) && command.operation() instanceof Operation.Load load) {
             guard.checkChange(call.principal(), spec.target(), load);

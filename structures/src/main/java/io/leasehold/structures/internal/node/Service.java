@@ -12,9 +12,10 @@ public interface Service {
     ///
     /// @param operations has an array without an offset
     /// @param mayWrite false for a query
+    /// @param handle the node's number of the handle that makes an update; 0 for a query
     /// @throws Declined only if nothing has changed
     /// @throws java.nio.BufferUnderflowException if the operations are cut short; then nothing has changed either
-    void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results);
+    void serve(ByteBuffer operations, boolean mayWrite, long handle, GrowingBuffer results);
 
     /// Takes a query that waits up to `waitNanos` until a change gives it something to find, and returns the whole response.
     ///

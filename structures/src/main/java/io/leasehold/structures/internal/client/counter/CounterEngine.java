@@ -15,13 +15,19 @@ import io.leasehold.structures.internal.protocol.call.CounterProtocol;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.retry.RetryBudget;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.turns.OneSidedTurns;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.function.ToIntFunction;
 
 /// Runs the operations of a counter on one memory: by calls where the node takes them, and otherwise by atomics. Thread-safe.
-public record CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout) implements Engine<CounterEngine> {
+public record CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout, OneSidedTurns turns)
+        implements Engine<CounterEngine> {
+    private CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout) {
+        this(memory, link, description, timeout, new OneSidedTurns(memory, memory.root() + CounterRoot.TURN_AT, timeout.length()));
+    }
+
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.
     ///
     /// @throws IllegalArgumentException if `memory` holds something else
@@ -71,7 +77,7 @@ public record CounterEngine(Memory memory, CallLink link, String description, Ti
         @Override
         public long compareAndSwap(long expected, long desired) {
             return calls.call(counter -> counter.call(CounterProtocol.SWAP, expected, desired)
-                    .orElseGet(() -> counter.change(access -> access.compareAndSwap(counter.valueAddress(), expected, desired))));
+                    .orElseGet(() -> counter.swap(expected, desired)));
         }
 
         @Override
@@ -91,6 +97,13 @@ public record CounterEngine(Memory memory, CallLink link, String description, Ti
         ByteBuffer results = !link.isReady(isUpdate, 1) ? null : link.call(
                 CallLink.newRequest(isUpdate, CounterProtocol.OPERATION_BYTES).put(type).putLong(expected).putLong(operand), isUpdate);
         return results == null ? OptionalLong.empty() : OptionalLong.of(results.getLong());
+    }
+
+    private long swap(long expected, long desired) {
+        turns.giveWay(CounterRoot.TURN_KEY);
+        long found = change(access -> access.compareAndSwap(valueAddress(), expected, desired));
+        turns.note(CounterRoot.TURN_KEY, expected, found == expected);
+        return found;
     }
 
     private long valueAddress() {

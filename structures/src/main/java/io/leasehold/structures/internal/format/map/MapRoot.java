@@ -25,7 +25,7 @@ import java.util.Map;
 ///       64 | length:4 | name of the key codec                                  |
 ///      128 | length:4 | name of the value codec                                |
 ///      192 | cursor         | due            | MapTraits:40           | events |
-///      256 | 16 counters, 64 bytes apart          (atomics only)               |
+///      256 | 16 counters, 64 bytes apart; the turn at 264 (atomics only)       |
 ///     1280 | depth of the directory                                            |
 ///     1344 | entries: depth:8 | 0:14 | block:42,  8 bytes × 2^room              |
 ///          +-------------------------------------------------------------------+
@@ -158,6 +158,11 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// The address of a counter in a root, or in the part of one that another node has.
     public static long counterAddress(long root, int counter) {
         return root + COUNTERS_OFFSET + (long) counter * COUNTER_BYTES;
+    }
+
+    /// The address of the word of `RootTurns`.
+    public long turnAddress() {
+        return counterAddress(0) + Long.BYTES;
     }
 
     /// The address of the janitor's words, of which the first is its cursor: the suffix to go on with, bits reversed.

@@ -21,7 +21,7 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
     }
 
     @Override
-    public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+    public void serve(ByteBuffer operations, boolean mayWrite, long handle, GrowingBuffer results) {
         byte code = operations.get();
         if (code >= ManagedCallCodes.END_LOADS && code != ManagedCallCodes.LIVES && !mayWrite) {
             throw new Declined("a query must not write");
@@ -29,7 +29,7 @@ public record ManagedService(ResidentMap map, ManagedMap managed, Service entrie
         try {
             switch (code) {
                 case 0, 1, MapProtocol.BATCH, MapProtocol.SCAN, MapProtocol.SIZE, MapProtocol.JANITOR, MapProtocol.CLEAR,
-                        MapProtocol.LIFE -> entries.serve(operations.position(operations.position() - 1), mayWrite, results);
+                        MapProtocol.LIFE -> entries.serve(operations.position(operations.position() - 1), mayWrite, handle, results);
                 case ManagedCallCodes.EVENTS -> {
                     byte[] page = managed.events.read(new Position(operations.getLong(), operations.getLong()), operations.get() != 0)
                             .encode();

@@ -15,6 +15,8 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
+import io.leasehold.structures.internal.turns.OperationTurns;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -34,6 +36,8 @@ final class MachineService implements Service {
     private final MoveSeal seal;
     private final ParkedQueries queries;
     private final MachineTimer timer;
+    /// Only a sorted map has them.
+    private final @Nullable OperationTurns turns;
     private @Nullable SnapshotPages export;
     /// Whether a client has called that cannot follow a move.
     private boolean hasEarlierUsers;
@@ -45,6 +49,7 @@ final class MachineService implements Service {
         tickets = new Tickets(memory);
         queries = new ParkedQueries(memory, machine::progress, query -> responseOf(machine.runHere(query, false)));
         seal = new MoveSeal(memory::nanos);
+        turns = format.spec().kind() == Spec.Kind.SORTED_MAP ? new OperationTurns(memory::nanos) : null;
         timer = new MachineTimer(memory, machine, () -> {
             publish();
             queries.noteChange();
@@ -54,11 +59,11 @@ final class MachineService implements Service {
     }
 
     @Override
-    public void serve(ByteBuffer call, boolean mayWrite, GrowingBuffer results) {
+    public void serve(ByteBuffer call, boolean mayWrite, long handle, GrowingBuffer results) {
         boolean isEarlier = format instanceof WorkFormat && WorkFormat.isEarlier(call);
         hasEarlierUsers |= isEarlier && mayWrite;
         byte verb = isEarlier ? WorkFormat.earlierVerbOf(call) : call.get();
-        NodeAnswer answer = answer(verb, call, mayWrite);
+        NodeAnswer answer = answer(verb, call, mayWrite, handle);
         queries.noteChange();
         timer.follow();
         if (isEarlier) {
@@ -78,7 +83,7 @@ final class MachineService implements Service {
         return out.toBytes();
     }
 
-    private NodeAnswer answer(byte verb, ByteBuffer call, boolean mayWrite) {
+    private NodeAnswer answer(byte verb, ByteBuffer call, boolean mayWrite, long handle) {
         boolean mayBeQuery = verb == MachineCalls.RUN || verb == MachineCalls.RUN_AS || verb == MachineCalls.SETTINGS
                 || verb == MachineCalls.PAGE;
         if (!mayWrite && !mayBeQuery) {
@@ -86,8 +91,8 @@ final class MachineService implements Service {
         }
         seal.admit(mayWrite && verb != MachineCalls.SEAL && verb != MachineCalls.UNSEAL);
         return switch (verb) {
-            case MachineCalls.RUN -> run(0, restOf(call), mayWrite);
-            case MachineCalls.RUN_AS -> run(call.getLong(), restOf(call), mayWrite);
+            case MachineCalls.RUN -> run(0, restOf(call), mayWrite, handle);
+            case MachineCalls.RUN_AS -> run(call.getLong(), restOf(call), mayWrite, handle);
             case MachineCalls.SETTINGS -> tickets.issue(0, 0, () -> machine.confirm(describe()));
             case MachineCalls.CONFIGURE -> configure(call);
             case MachineCalls.LOAD -> tickets.issue(0, call.remaining(), () -> load(call.getLong(), restOf(call)));
@@ -154,15 +159,25 @@ final class MachineService implements Service {
         return bytes;
     }
 
-    private NodeAnswer run(long ticket, byte[] operation, boolean mayWrite) {
+    private NodeAnswer run(long ticket, byte[] operation, boolean mayWrite, long handle) {
         if (operation.length > ObjectType.BYTES_MAX) {
             return new NodeAnswer.Invalid("the operation is too long");
         }
         if (!machine.isBounded) {
             return tickets.issue(ticket, operation.length, () -> machine.runElsewhere(operation, mayWrite));
         }
-        NodeAnswer answer = machine.runHere(operation, mayWrite);
+        NodeAnswer answer = turns != null && mayWrite ? runInTurn(turns, handle, new Operation.Invoke(operation))
+                : machine.runHere(operation, mayWrite);
         publish();
+        return answer;
+    }
+
+    private NodeAnswer runInTurn(OperationTurns keys, long handle, Operation.Invoke update) {
+        if (keys.turnAgainst(0, handle, update) != null) {
+            throw Declined.busy("a slower client has its turn");
+        }
+        NodeAnswer answer = machine.runHere(update.operation(), true);
+        keys.note(0, handle, update, answer);
         return answer;
     }
 

@@ -69,7 +69,7 @@ final class Lanes {
             int start = response.bytes().position();
             begin(lane, number, sequence);
             if (mayWrite) {
-                structure.serve(request, true, caller, response);
+                structure.serve(request, true, handle, caller, response);
             } else {
                 DeclineCodec.write(refusal(), response);
             }

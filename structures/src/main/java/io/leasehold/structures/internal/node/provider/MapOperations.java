@@ -1,5 +1,6 @@
 package io.leasehold.structures.internal.node.provider;
 
+import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.common.primitives.Ints;
 import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.protocol.map.ChangeKind;
@@ -70,6 +71,11 @@ final class MapOperations {
     long lifeNanos() {
         int at = keyAt - Integer.BYTES - Long.BYTES;
         return ((long) intAt(at) << Integer.SIZE) | Integer.toUnsignedLong(intAt(at + Integer.BYTES));
+    }
+
+    /// A hash of the expected value.
+    long expectation() {
+        return Hashing.xxh3_64().hashBytesToLong(source, expectedAt, expectedBytes);
     }
 
     boolean expects(byte[] value, int from, int to) {

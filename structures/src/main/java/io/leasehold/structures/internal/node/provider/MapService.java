@@ -42,9 +42,11 @@ public final class MapService implements Service {
     private final @Nullable ManagedMap managed;
     /// It stays idle in a managed map, which has an index of its expiry times.
     private final ResidentJanitor janitor;
+    private final ResidentTurns turns;
     // The call at hand.
     private ByteBuffer operations = NO_OPERATIONS;
     private boolean mayWrite;
+    private long handle;
     private boolean isBatch;
     private GrowingBuffer results = NO_RESULTS;
     // The time of the call. It is the call's own, so a client with a wrong one changes nothing for the others.
@@ -71,6 +73,7 @@ public final class MapService implements Service {
         this.map = map;
         this.managed = managed;
         janitor = new ResidentJanitor(memory, map);
+        turns = new ResidentTurns(memory, map.root().turnAddress());
     }
 
     @Override
@@ -95,9 +98,10 @@ public final class MapService implements Service {
     }
 
     @Override
-    public void serve(ByteBuffer operations, boolean mayWrite, GrowingBuffer results) {
+    public void serve(ByteBuffer operations, boolean mayWrite, long handle, GrowingBuffer results) {
         this.operations = operations;
         this.mayWrite = mayWrite;
+        this.handle = handle;
         this.results = results;
         try {
             serve();
@@ -309,6 +313,9 @@ public final class MapService implements Service {
         operation.next();
         ChangeKind kind = operation.kind;
         setKey();
+        if (kind.writes()) {
+            turns.admit(map.hash(), handle);
+        }
         boolean keepsLife = kind.hasValue() && operation.lifeNanos() == ManagedCallCodes.KEEP_LIFE;
         if (kind.hasValue()) {
             long lifeNanos = keepsLife ? 0 : operation.lifeNanos();
@@ -361,6 +368,7 @@ public final class MapService implements Service {
         owner.evictVictims();
         ChangeKind kind = operation.kind;
         setKey();
+        turns.admit(map.hash(), handle);
         if (kind.hasValue()) {
             setValue(0);
         }
@@ -411,8 +419,10 @@ public final class MapService implements Service {
         map.putValue(result);
         if (kind.compares()) {
             if (!operation.expects(result.array(), previousAt, result.position())) {
+                turns.noteLoss(map.hash(), handle, operation.expectation());
                 return Action.KEEP;
             }
+            turns.noteWin(map.hash(), handle);
             result.position(resultAt);
             beginResult(MapProtocol.PRESENT, 0);
         }

@@ -65,7 +65,7 @@ final class Readers {
         try {
             reader.memory.begin();
             response.room(1).put(StructureCalls.DONE);
-            reader.service.serve(operations, false, response);
+            reader.service.serve(operations, false, 0, response);
             return reader.memory.isValid();
         } catch (RuntimeException _) {
             // With the locks the engine finds out whether the fault is real.

@@ -150,7 +150,7 @@ final class ServedStructure implements Resident {
     }
 
     /// Runs the operations of a client that has opened the structure, and appends the status and the results.
-    void serve(ByteBuffer operations, boolean mayWrite, Payer caller, GrowingBuffer response) {
+    void serve(ByteBuffer operations, boolean mayWrite, long handle, Payer caller, GrowingBuffer response) {
         // Any operation may return what a long one has stored, so the client has to take its earlier responses first.
         if (longestBytes > LONG_BYTES && operations.remaining() <= LONG_BYTES && caller.bufferedBytes() > 0 && !caller.mayBuffer(0)) {
             DeclineCodec.write(Declined.busy("the client has yet to take its earlier responses"), response);
@@ -160,7 +160,7 @@ final class ServedStructure implements Resident {
         noteLength(operations.remaining());
         response.room(1).put(StructureCalls.DONE);
         try {
-            Objects.requireNonNull(service).serve(operations, mayWrite, response);
+            Objects.requireNonNull(service).serve(operations, mayWrite, handle, response);
             noteLength(response.bytes().position() - start);
         } catch (Declined | BufferUnderflowException e) {
             LOG.log(Level.DEBUG, "the node declined a call on ''{0}'': {1}", memory.name(), e);
@@ -192,7 +192,7 @@ final class ServedStructure implements Resident {
 
     /// As [#serve] for a query.
     void query(ByteBuffer operations, Payer caller, GrowingBuffer response) {
-        serve(operations, false, caller, response);
+        serve(operations, false, 0, caller, response);
         readers.noteQuery(Objects.requireNonNull(service));
     }
 

@@ -58,7 +58,7 @@ public final class QueueService implements Service {
     }
 
     @Override
-    public void serve(ByteBuffer operation, boolean mayWrite, GrowingBuffer results) {
+    public void serve(ByteBuffer operation, boolean mayWrite, long handle, GrowingBuffer results) {
         byte type = operation.get();
         try {
             if (QueueProtocol.isQuery(type)) {

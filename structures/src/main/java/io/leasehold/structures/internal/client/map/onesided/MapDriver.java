@@ -15,6 +15,7 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Pool;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
+import io.leasehold.structures.internal.turns.OneSidedTurns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -39,6 +40,7 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
 
     private final MapContext<K, V> context;
     private final Resizer resizer;
+    private final OneSidedTurns turns;
     private final Pool<Run> idle = new Pool<>(POOLED_RUNS);
     private final Pool<RememberedGets<K, V>> idleGets = new Pool<>(POOLED_RUNS);
     private final Pool<ShortGet<K, V>> idleShortGets = new Pool<>(POOLED_RUNS);
@@ -46,6 +48,7 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
     public MapDriver(MapContext<K, V> context, Resizer resizer) {
         this.context = context;
         this.resizer = resizer;
+        turns = new OneSidedTurns(context.memory(), context.root().turnAddress(), context.options().timeout());
     }
 
     private Run borrow() {
@@ -308,11 +311,14 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
                 context.memory().requireWritable();
             }
             if (count == operations.size()) {
-                operations.add(new MapOperation<>(context));
+                operations.add(new MapOperation<>(context, turns));
             }
             MapOperation<K, V> operation = operations.get(count++);
             isDone = false;
             operation.prepare(key, intent);
+            if (intent instanceof Change<V> change ? change.isConditional() : intent.writes()) {
+                turns.giveWay(operation.hash());
+            }
         }
 
         /// Begins all operations, and borrows the access if there is anything left to do.

@@ -88,14 +88,16 @@ public final class HotKeys<K, V> {
                 }
                 State<V> next = apply(seen);
                 if (next == null) {
-                    break;
+                    return alone();
                 }
                 Group<V> group = line.append(seen, next);
                 if (group != null && (group.isLedBy(next) ? lead(line, group) : group.await())) {
                     return next.value();
                 }
             } while (remainingNanos() > 0);
-            return alone();
+            // A function that is slower than those of the other threads never finds the tail unchanged, unless they wait for it.
+            CountDownLatch probe = line.trySeize();
+            return probe == null ? alone() : probe(line, probe);
         }
 
         private long remainingNanos() {

@@ -148,6 +148,23 @@ final class KeyCombiner<V> {
         return null;
     }
 
+    /// Makes the caller the one who learns the tail although that is known, so that further callers wait for it.
+    ///
+    /// @return what to pass to [#endProbe], or `null` if they wait for another
+    @Nullable CountDownLatch trySeize() {
+        lock.lock();
+        try {
+            if (probe != null) {
+                return null;
+            }
+            tail = null;
+            probe = new CountDownLatch(1);
+            return probe;
+        } finally {
+            lock.unlock();
+        }
+    }
+
     void endProbe(CountDownLatch ending, @Nullable State<V> found) {
         lock.lock();
         try {

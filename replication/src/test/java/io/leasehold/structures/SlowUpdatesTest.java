@@ -1,0 +1,131 @@
+package io.leasehold.structures;
+
+import static io.leasehold.structures.AccessPath.CALLS;
+import static io.leasehold.structures.AccessPath.ONE_SIDED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.rdma.Link;
+import io.leasehold.rig.TestCluster;
+import io.leasehold.testkit.Await;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// An update whose function is slower than any rival, as that of a distant client is.
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("system")
+final class SlowUpdatesTest {
+    private static final String KEY = "hot";
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
+    /// The slow function ends after this time if no rival has written.
+    private static final Duration SILENCE = Duration.ofMillis(100);
+    private static final int SLOW_UPDATES = 2;
+
+    @TempDir
+    private Path root;
+
+    /// Applies a function to one number, and returns the result.
+    private interface Cell {
+        long update(LongUnaryOperator function);
+    }
+
+    private static Cell open(Leasehold client, String kind, AccessPath path) {
+        if (kind.equals("counter")) {
+            return client.counter(kind).path(path).timeout(TIMEOUT).open()::updateAndGet;
+        }
+        return cellOf(switch (kind) {
+            case "map" -> client.map(kind, Codec.UTF_8, Codec.LONG).path(path).timeout(TIMEOUT).open();
+            case "cache" -> client.cache(kind, Codec.UTF_8, Codec.LONG).maximumSize(10).timeout(TIMEOUT).open().asMap();
+            default -> client.sortedMap(kind, KeyOrder.STRING, Codec.LONG).timeout(TIMEOUT).open();
+        });
+    }
+
+    private static Cell openReplicated(Leasehold client, String kind) {
+        return switch (kind) {
+            case "counter" -> client.counter(kind).replicas(1).timeout(TIMEOUT).open()::updateAndGet;
+            case "map" -> cellOf(client.map(kind, Codec.UTF_8, Codec.LONG).replicas(1).timeout(TIMEOUT).open());
+            default -> cellOf(client.sortedMap(kind, KeyOrder.STRING, Codec.LONG).replicas(1).timeout(TIMEOUT).open());
+        };
+    }
+
+    private static Cell cellOf(Map<String, Long> map) {
+        return function -> map.compute(KEY, (_, count) -> function.applyAsLong(count == null ? 0 : count));
+    }
+
+    private static void assertSlowGetsThrough(Cell slow, Cell... rivals) {
+        AtomicLong writes = new AtomicLong();
+        Semaphore written = new Semaphore(0);
+        AtomicBoolean isOver = new AtomicBoolean();
+        List<CompletableFuture<Void>> running = Stream.of(rivals).map(rival -> CompletableFuture.runAsync(() -> {
+            while (!isOver.get()) {
+                rival.update(count -> count + 1);
+                writes.incrementAndGet();
+                written.release();
+            }
+        }, Thread.ofPlatform()::start)).toList();
+        try {
+            for (int i = 0; i < SLOW_UPDATES; i++) {
+                long before = writes.get();
+                Await.until(TestCluster.LONG, "the rivals write", () -> writes.get() > before + rivals.length);
+                slow.update(count -> {
+                    // Each rival may have yet to count a write from before the read.
+                    written.drainPermits();
+                    boolean _ = Uninterruptibles.tryAcquireUninterruptibly(written, rivals.length + 1, SILENCE);
+                    return count + 1;
+                });
+            }
+        } finally {
+            isOver.set(true);
+            running.forEach(CompletableFuture::join);
+        }
+        assertThat(slow.update(count -> count)).isEqualTo(writes.get() + SLOW_UPDATES);
+    }
+
+    static Stream<Arguments> paths() {
+        return Stream.concat(Stream.of(Arguments.of("cache", CALLS, CALLS), Arguments.of("sorted", CALLS, CALLS)),
+                Stream.of("map", "counter").flatMap(kind -> Stream.of(CALLS, ONE_SIDED)
+                        .flatMap(slow -> Stream.of(CALLS, ONE_SIDED).map(quick -> Arguments.of(kind, slow, quick)))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("paths")
+    void itGetsATurnAmongQuickClients(String kind, AccessPath slow, AccessPath quick) {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll()) {
+            assertSlowGetsThrough(open(cluster.connect(), kind, slow), open(cluster.connect(), kind, quick),
+                    open(cluster.connect(), kind, quick));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"map", "counter", "sorted"})
+    void itGetsATurnAtALeader(String kind) {
+        try (TestCluster cluster = TestCluster.durable(root, 1).over(Link.TCP).startAll()) {
+            assertSlowGetsThrough(openReplicated(cluster.connect(), kind), openReplicated(cluster.connect(), kind),
+                    openReplicated(cluster.connect(), kind));
+        }
+    }
+
+    @Test
+    void itGetsATurnAmongTheThreadsOfItsMap() {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll()) {
+            Cell shared = open(cluster.connect(), "map", CALLS);
+            assertSlowGetsThrough(shared, shared, shared);
+        }
+    }
+}

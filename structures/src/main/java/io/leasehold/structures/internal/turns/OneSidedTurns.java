@@ -1,0 +1,86 @@
+package io.leasehold.structures.internal.turns;
+
+import io.leasehold.lease.LeaseException;
+import io.leasehold.structures.internal.memory.Access;
+import io.leasehold.structures.internal.memory.Memory;
+import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.structures.internal.retry.Durations;
+import io.leasehold.structures.internal.retry.RetryBudget;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToLongFunction;
+
+/// Takes and gives [turns][RootTurns] for a handle that writes one-sidedly, and that no node can therefore hold back. Its methods throw no
+/// failure of the node, and may run in the middle of an operation. Thread-safe.
+public final class OneSidedTurns {
+    /// One in so many conditional writes reads the word, and each does while that is set.
+    private static final int WRITES_PER_READ = 32;
+    /// A renewed lease costs one attempt.
+    private static final int ATTEMPTS = 2;
+    private static final long CALLER = 0;
+
+    private final Memory memory;
+    private final long address;
+    private final long waitNanos;
+    private final RootTurns turns;
+    private final AtomicInteger writes = new AtomicInteger();
+    private volatile boolean wasSet;
+
+    /// @param address of the word
+    /// @param timeout of the handle
+    public OneSidedTurns(Memory memory, long address, Duration timeout) {
+        this.memory = memory;
+        this.address = address;
+        waitNanos = Math.min(Precedence.TURN_NANOS_MAX, Durations.nanos(timeout) / 4);
+        turns = new RootTurns(this::compareAndSet, memory.clock());
+    }
+
+    /// Comes before a conditional write, and waits if it finds that it is another's turn at `key`.
+    public void giveWay(long key) {
+        if (writes.incrementAndGet() % WRITES_PER_READ != 0 && !wasSet) {
+            return;
+        }
+        long startNanos = memory.clock().getAsLong();
+        for (int pauses = 0; turns.mustWait(key, CALLER, read()) && memory.clock().getAsLong() - startNanos < waitNanos; pauses++) {
+            RetryBudget.pauseForRival(memory, pauses);
+        }
+    }
+
+    /// Notes the outcome of a CAS on `key` that has expected `expectation`.
+    public void note(long key, long expectation, boolean hasWon) {
+        if (hasWon) {
+            turns.noteWin(key, CALLER);
+        } else {
+            turns.noteLoss(key, CALLER, expectation);
+        }
+    }
+
+    private long read() {
+        long word = tryOrElse(access -> access.readWordNow(address), 0);
+        wasSet = word != 0;
+        return word;
+    }
+
+    private boolean compareAndSet(long expected, long desired) {
+        return expected == tryOrElse(access -> {
+            int position = access.compareAndSwap(address, expected, desired);
+            access.execute();
+            return access.previous(position);
+        }, ~expected);
+    }
+
+    private long tryOrElse(ToLongFunction<Access> step, long otherwise) {
+        // The root of a map of 0.1.0 may be at a node that is down, and that the operation itself does not need.
+        for (int attempt = 0; attempt < ATTEMPTS && !memory.isSpread(); attempt++) {
+            try (Access access = memory.access()) {
+                return step.applyAsLong(access);
+            } catch (StaleAccess _) {
+                // The next access has the new lease.
+            } catch (LeaseException | IllegalStateException _) {
+                // The operation meets that failure itself, and knows whether it has taken effect.
+                break;
+            }
+        }
+        return otherwise;
+    }
+}
