@@ -13,10 +13,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -118,6 +121,31 @@ final class SlowUpdatesTest {
         try (TestCluster cluster = TestCluster.durable(root, 1).over(Link.TCP).startAll()) {
             assertSlowGetsThrough(openReplicated(cluster.connect(), kind), openReplicated(cluster.connect(), kind),
                     openReplicated(cluster.connect(), kind));
+        }
+    }
+
+    /// All but the quickest keep losing, and each of those is a rival of the slower ones.
+    @ParameterizedTest
+    @EnumSource(names = {"CALLS", "ONE_SIDED"})
+    void eachOfManySlowClientsGetsTurns(AccessPath path) {
+        try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll()) {
+            List<Cell> cells = Stream.generate(() -> open(cluster.connect(), "map", path)).limit(8).toList();
+            CountDownLatch unserved = new CountDownLatch(cells.size());
+            List<CompletableFuture<Long>> updates = IntStream.range(0, cells.size()).mapToObj(i -> CompletableFuture.supplyAsync(() -> {
+                long own = 0;
+                while (unserved.getCount() > 0) {
+                    cells.get(i).update(count -> {
+                        boolean _ = Uninterruptibles.awaitUninterruptibly(unserved, Duration.ofMillis(10 + 5L * i));
+                        return count + 1;
+                    });
+                    if (++own == SLOW_UPDATES) {
+                        unserved.countDown();
+                    }
+                }
+                return own;
+            }, Thread.ofPlatform()::start).whenComplete((_, _) -> cells.forEach(_ -> unserved.countDown()))).toList();
+            long all = updates.stream().mapToLong(CompletableFuture::join).sum();
+            assertThat(cells.getFirst().update(count -> count)).isEqualTo(all);
         }
     }
 

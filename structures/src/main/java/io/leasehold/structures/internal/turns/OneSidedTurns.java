@@ -13,8 +13,10 @@ import java.util.function.ToLongFunction;
 /// Takes and gives [turns][RootTurns] for a handle that writes one-sidedly, and that no node can therefore hold back. Its methods throw no
 /// failure of the node, and may run in the middle of an operation. Thread-safe.
 public final class OneSidedTurns {
-    /// One in so many conditional writes reads the word, and each does while that is set.
+    /// One in so many conditional writes reads the word.
     private static final int WRITES_PER_READ = 32;
+    /// For so long after it has met a turn, a handle reads the word before each attempt. Slow rivals would otherwise miss most turns.
+    private static final long ALERT_NANOS = 2 * Precedence.TURN_NANOS_MAX;
     /// A renewed lease costs one attempt.
     private static final int ATTEMPTS = 2;
     private static final long CALLER = 0;
@@ -24,7 +26,8 @@ public final class OneSidedTurns {
     private final long waitNanos;
     private final RootTurns turns;
     private final AtomicInteger writes = new AtomicInteger();
-    private volatile boolean wasSet;
+    private volatile boolean isAlert;
+    private volatile long metNanos;
 
     /// @param address of the word
     /// @param timeout of the handle
@@ -37,31 +40,47 @@ public final class OneSidedTurns {
 
     /// Comes before a conditional write, and waits if it finds that it is another's turn at `key`.
     public void giveWay(long key) {
-        if (writes.incrementAndGet() % WRITES_PER_READ != 0 && !wasSet) {
-            return;
+        if (writes.incrementAndGet() % WRITES_PER_READ == 0 || isAlert) {
+            awaitTurn(key);
         }
+    }
+
+    private void awaitTurn(long key) {
         long startNanos = memory.clock().getAsLong();
         for (int pauses = 0; turns.mustWait(key, CALLER, read()) && memory.clock().getAsLong() - startNanos < waitNanos; pauses++) {
             RetryBudget.pauseForRival(memory, pauses);
         }
     }
 
-    /// Notes the outcome of a CAS on `key` that has expected `expectation`.
+    /// Notes the outcome of a CAS on `key` that has expected `expectation`. After a loss it may wait as [#giveWay] does.
     public void note(long key, long expectation, boolean hasWon) {
         if (hasWon) {
             turns.noteWin(key, CALLER);
-        } else {
-            turns.noteLoss(key, CALLER, expectation);
+            return;
         }
+        if (isAlert) {
+            awaitTurn(key);
+        }
+        turns.noteLoss(key, CALLER, expectation);
     }
 
     private long read() {
         long word = tryOrElse(access -> access.readWordNow(address), 0);
-        wasSet = word != 0;
+        if (word != 0) {
+            noteTurn();
+        } else if (isAlert && memory.clock().getAsLong() - metNanos > ALERT_NANOS) {
+            isAlert = false;
+        }
         return word;
     }
 
+    private void noteTurn() {
+        metNanos = memory.clock().getAsLong();
+        isAlert = true;
+    }
+
     private boolean compareAndSet(long expected, long desired) {
+        noteTurn();
         return expected == tryOrElse(access -> {
             int position = access.compareAndSwap(address, expected, desired);
             access.execute();
