@@ -63,7 +63,8 @@ import org.jspecify.annotations.Nullable;
 /// - A key may be encoded in up to 64 KiB, a value in up to 64 MiB. In a cache, and in an unreplicated map with events, both have up to
 ///   1 MiB together.
 /// - The functions given to [#compute] and its kin run in the caller, outside any lock, and run again if another client changes
-///   the entry meanwhile: they should have no side effects.
+///   the entry meanwhile: they should have no side effects. A client that keeps losing gets a turn of up to half a second, in which
+///   other writes of the key wait, except for unconditional one-sided ones.
 /// - [#size()], [#mappingCount()] and [#isEmpty()] read the counters of each partition. They are exact when no operation is under
 ///   way, as long as no client has died, and no session ended, in the middle of an insertion or removal.
 ///
