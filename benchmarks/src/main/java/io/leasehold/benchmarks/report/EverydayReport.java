@@ -145,6 +145,8 @@ public final class EverydayReport {
                 .title("Leasehold's default options on the software fabric").yAxisTitle("speed as a multiple of Jedis").build();
         // XChart centres a rotated label under its bars, so only an upright one points at them.
         chart.getStyler().setXAxisLabelRotation(90).setLegendPosition(Styler.LegendPosition.OutsideE).setChartBackgroundColor(Color.WHITE);
+        // By default it leaves out the labels of narrow categories.
+        chart.getStyler().setXAxisTickMarkSpacingHint(1);
         chart.getStyler().setYAxisTickLabelsFormattingFunction(exponent -> new BigDecimal(Math.pow(2, exponent), new MathContext(2))
                 .toPlainString());
         for (String subject : subjects) {

@@ -31,6 +31,8 @@ final class Plot {
         CategoryChart chart = new CategoryChartBuilder().width(width).height(HEIGHT).title(title).xAxisTitle("").yAxisTitle(metric.title())
                 .build();
         chart.getStyler().setYAxisLogarithmic(true).setXAxisLabelRotation(60).setLegendPosition(Styler.LegendPosition.OutsideE);
+        // By default it leaves out the labels of narrow categories.
+        chart.getStyler().setXAxisTickMarkSpacingHint(1);
         List<String> names = cells.stream().map(Cell::name).toList();
         for (String subject : subjects) {
             List<Double> medians = new ArrayList<>();
