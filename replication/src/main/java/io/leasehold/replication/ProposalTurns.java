@@ -2,6 +2,7 @@ package io.leasehold.replication;
 
 import io.leasehold.rdma.internal.shared.Threads;
 import io.leasehold.rdma.internal.shared.Timer;
+import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.replicated.protocol.Spec;
@@ -10,13 +11,19 @@ import io.leasehold.structures.internal.turns.Precedence;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Holds a leader's proposals back while it is another session's [turn][Precedence] at one of their keys. To its client, such a proposal
-/// only seems to be slow: it waits for one turn at most, which is a third of the time of an attempt. Thread-safe.
+/// Holds a leader's proposals back while it is another session's [turn][Precedence] at one of their keys. Thread-safe.
+///
+/// A proposal whose client stops waiting is in doubt. So the leader holds one only briefly, and then refuses it as suspended, which the
+/// clients of all releases take as a reason to try again.
 final class ProposalTurns {
     private static final Timer DEADLINES = Threads.timer("leasehold-turn-timer");
+    /// A key stays open for longer than this after a turn that has outlasted it, and a client pauses for less between its attempts.
+    private static final long HOLD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final Response REFUSAL = new Response(0, new NodeAnswer.Suspended(false, Precedence.REFUSAL));
 
     private final OperationTurns turns;
     private final Executor executor;
@@ -27,9 +34,9 @@ final class ProposalTurns {
         this.executor = executor;
     }
 
-    /// Starts the `proposal` of an operation on the structure of `spec`, now or after a turn.
+    /// Starts the `proposal` of an operation on the structure of `spec`, now or after a turn, unless it refuses it.
     CompletableFuture<Response> propose(long session, Spec spec, Operation operation, Supplier<CompletableFuture<Response>> proposal) {
-        if (spec.kind() == Spec.Kind.OBJECT) {
+        if (!OperationTurns.appliesTo(spec)) {
             return proposal.get();
         }
         long scope = spec.name().hashCode();
@@ -42,10 +49,11 @@ final class ProposalTurns {
     }
 
     private CompletableFuture<Response> after(Precedence.Turn turn, Supplier<CompletableFuture<Response>> proposal) {
-        Future<?> deadline = DEADLINES.after(turn.remainingNanos(), () -> turn.ended().complete(null));
-        return turn.ended().thenComposeAsync(_ -> {
+        CompletableFuture<Void> released = turn.ended().copy();
+        Future<?> deadline = DEADLINES.after(Math.min(turn.remainingNanos(), HOLD_NANOS_MAX), () -> released.complete(null));
+        return released.thenComposeAsync(_ -> {
             deadline.cancel(false);
-            return proposal.get();
+            return turn.remainingNanos() > 0 ? CompletableFuture.completedFuture(REFUSAL) : proposal.get();
         }, executor);
     }
 }

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +55,7 @@ final class SlowUpdatesTest {
         }
         return cellOf(switch (kind) {
             case "map" -> client.map(kind, Codec.UTF_8, Codec.LONG).path(path).timeout(TIMEOUT).open();
+            case "unpartitioned" -> client.map(kind, Codec.UTF_8, Codec.LONG).unpartitioned().path(path).timeout(TIMEOUT).open();
             case "cache" -> client.cache(kind, Codec.UTF_8, Codec.LONG).maximumSize(10).timeout(TIMEOUT).open().asMap();
             default -> client.sortedMap(kind, KeyOrder.STRING, Codec.LONG).timeout(TIMEOUT).open();
         });
@@ -110,6 +112,16 @@ final class SlowUpdatesTest {
     @MethodSource("paths")
     void itGetsATurnAmongQuickClients(String kind, AccessPath slow, AccessPath quick) {
         try (TestCluster cluster = TestCluster.inMemory(1).over(Link.TCP).startAll()) {
+            assertSlowGetsThrough(open(cluster.connect(), kind, slow), open(cluster.connect(), kind, quick),
+                    open(cluster.connect(), kind, quick));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"unpartitioned,ONE_SIDED,ONE_SIDED", "map,ONE_SIDED,CALLS", "map,CALLS,ONE_SIDED", "counter,ONE_SIDED,CALLS",
+            "counter,CALLS,ONE_SIDED"})
+    void itGetsATurnInACluster(String kind, AccessPath slow, AccessPath quick) {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll()) {
             assertSlowGetsThrough(open(cluster.connect(), kind, slow), open(cluster.connect(), kind, quick),
                     open(cluster.connect(), kind, quick));
         }

@@ -22,18 +22,21 @@ public final class OneSidedTurns {
     private static final long CALLER = 0;
 
     private final Memory memory;
-    private final long address;
+    private final long near;
+    private final int offset;
     private final long waitNanos;
     private final RootTurns turns;
     private final AtomicInteger writes = new AtomicInteger();
     private volatile boolean isAlert;
     private volatile long metNanos;
 
-    /// @param address of the word
+    /// @param near an address on the node that has the word, and that the writes need anyway
+    /// @param offset of the word in [that node's root][Memory#rootNear]
     /// @param timeout of the handle
-    public OneSidedTurns(Memory memory, long address, Duration timeout) {
+    public OneSidedTurns(Memory memory, long near, int offset, Duration timeout) {
         this.memory = memory;
-        this.address = address;
+        this.near = near;
+        this.offset = offset;
         waitNanos = Math.min(Precedence.TURN_NANOS_MAX, Durations.nanos(timeout) / 4);
         turns = new RootTurns(this::compareAndSet, memory.clock());
     }
@@ -65,7 +68,7 @@ public final class OneSidedTurns {
     }
 
     private long read() {
-        long word = tryOrElse(access -> access.readWordNow(address), 0);
+        long word = tryOrElse(access -> access.readWordNow(address()), 0);
         if (word != 0) {
             noteTurn();
         } else if (isAlert && memory.clock().getAsLong() - metNanos > ALERT_NANOS) {
@@ -82,15 +85,19 @@ public final class OneSidedTurns {
     private boolean compareAndSet(long expected, long desired) {
         noteTurn();
         return expected == tryOrElse(access -> {
-            int position = access.compareAndSwap(address, expected, desired);
+            int position = access.compareAndSwap(address(), expected, desired);
             access.execute();
             return access.previous(position);
         }, ~expected);
     }
 
+    /// It may have to reach the node, and then fails as a step does.
+    private long address() {
+        return memory.rootNear(near) + offset;
+    }
+
     private long tryOrElse(ToLongFunction<Access> step, long otherwise) {
-        // The root of a map of 0.1.0 may be at a node that is down, and that the operation itself does not need.
-        for (int attempt = 0; attempt < ATTEMPTS && !memory.isSpread(); attempt++) {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             try (Access access = memory.access()) {
                 return step.applyAsLong(access);
             } catch (StaleAccess _) {

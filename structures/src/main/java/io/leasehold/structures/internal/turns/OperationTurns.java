@@ -8,12 +8,12 @@ import io.leasehold.structures.internal.protocol.sorted.SortedResult;
 import io.leasehold.structures.internal.replicated.protocol.Edit;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
+import io.leasehold.structures.internal.replicated.protocol.Spec;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Applies [Precedence] to the [Operation]s of structures that only a node writes: maps, words of memory, and sorted maps. The caller
-/// passes no other object's operations. Thread-safe.
+/// Applies [Precedence] to the [Operation]s of structures that only a node writes: maps, words of memory, and sorted maps. Thread-safe.
 ///
 /// A *scope* tells apart the structures that share one instance.
 public final class OperationTurns {
@@ -23,6 +23,11 @@ public final class OperationTurns {
 
     public OperationTurns(LongSupplier clock) {
         precedence = new Precedence(clock);
+    }
+
+    /// Whether the operations of a structure may be passed. Those of an object are opaque, and could be mistaken for a sorted map's.
+    public static boolean appliesTo(Spec spec) {
+        return spec.kind() != Spec.Kind.OBJECT;
     }
 
     /// Whether [#note] may learn anything from the answer to `operation`.

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class Precedence {
     /// A caller whose attempts are farther apart gains nothing from a turn, and gets none.
     public static final long TURN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+    /// What a node tells a writer that has to try again after a turn.
+    public static final String REFUSAL = "a slower client has its turn";
     /// Callers of like speed win by chance before they reach these two.
     static final int LOSSES = 4;
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

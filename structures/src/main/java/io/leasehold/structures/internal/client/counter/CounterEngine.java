@@ -25,7 +25,7 @@ import java.util.function.ToIntFunction;
 public record CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout, OneSidedTurns turns)
         implements Engine<CounterEngine> {
     private CounterEngine(Memory memory, CallLink link, String description, TimeLimit timeout) {
-        this(memory, link, description, timeout, new OneSidedTurns(memory, memory.root() + CounterRoot.TURN_AT, timeout.length()));
+        this(memory, link, description, timeout, new OneSidedTurns(memory, memory.root(), CounterRoot.TURN_AT, timeout.length()));
     }
 
     /// Opens the counter in `memory`, and creates it with the value 0 if there is none.

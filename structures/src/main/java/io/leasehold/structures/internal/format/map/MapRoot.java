@@ -62,6 +62,8 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     public static final int JANITOR_OFFSET = 192;
     public static final int JANITOR_BYTES = 64;
     static final int COUNTERS_OFFSET = 256;
+    /// The word of `RootTurns`. Like the counters, it is also in the root of each part of a spread map.
+    public static final int TURN_OFFSET = COUNTERS_OFFSET + Long.BYTES;
     public static final int COUNTERS = 16;
     public static final int COUNTER_BYTES = 64;
     public static final int DEPTH_OFFSET = COUNTERS_OFFSET + COUNTERS * COUNTER_BYTES;
@@ -158,11 +160,6 @@ public record MapRoot(long address, int seed, SubtableShape shape, int rootDepth
     /// The address of a counter in a root, or in the part of one that another node has.
     public static long counterAddress(long root, int counter) {
         return root + COUNTERS_OFFSET + (long) counter * COUNTER_BYTES;
-    }
-
-    /// The address of the word of `RootTurns`.
-    public long turnAddress() {
-        return counterAddress(0) + Long.BYTES;
     }
 
     /// The address of the janitor's words, of which the first is its cursor: the suffix to go on with, bits reversed.

@@ -15,8 +15,8 @@ import io.leasehold.structures.internal.protocol.call.StructureCalls;
 import io.leasehold.structures.internal.replicated.protocol.Encoder;
 import io.leasehold.structures.internal.replicated.protocol.NodeAnswer;
 import io.leasehold.structures.internal.replicated.protocol.Operation;
-import io.leasehold.structures.internal.replicated.protocol.Spec;
 import io.leasehold.structures.internal.turns.OperationTurns;
+import io.leasehold.structures.internal.turns.Precedence;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -36,7 +36,6 @@ final class MachineService implements Service {
     private final MoveSeal seal;
     private final ParkedQueries queries;
     private final MachineTimer timer;
-    /// Only a sorted map has them.
     private final @Nullable OperationTurns turns;
     private @Nullable SnapshotPages export;
     /// Whether a client has called that cannot follow a move.
@@ -49,7 +48,7 @@ final class MachineService implements Service {
         tickets = new Tickets(memory);
         queries = new ParkedQueries(memory, machine::progress, query -> responseOf(machine.runHere(query, false)));
         seal = new MoveSeal(memory::nanos);
-        turns = format.spec().kind() == Spec.Kind.SORTED_MAP ? new OperationTurns(memory::nanos) : null;
+        turns = OperationTurns.appliesTo(format.spec()) ? new OperationTurns(memory::nanos) : null;
         timer = new MachineTimer(memory, machine, () -> {
             publish();
             queries.noteChange();
@@ -174,7 +173,7 @@ final class MachineService implements Service {
 
     private NodeAnswer runInTurn(OperationTurns keys, long handle, Operation.Invoke update) {
         if (keys.turnAgainst(0, handle, update) != null) {
-            throw Declined.busy("a slower client has its turn");
+            throw Declined.busy(Precedence.REFUSAL);
         }
         NodeAnswer answer = machine.runHere(update.operation(), true);
         keys.note(0, handle, update, answer);

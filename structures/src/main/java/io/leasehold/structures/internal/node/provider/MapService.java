@@ -73,7 +73,7 @@ public final class MapService implements Service {
         this.map = map;
         this.managed = managed;
         janitor = new ResidentJanitor(memory, map);
-        turns = new ResidentTurns(memory, map.root().turnAddress());
+        turns = new ResidentTurns(memory, map.root().address() + MapRoot.TURN_OFFSET);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.leasehold.structures.internal.node.provider;
 
 import io.leasehold.lease.internal.resident.Declined;
 import io.leasehold.lease.internal.resident.ResidentMemory;
+import io.leasehold.structures.internal.turns.Precedence;
 import io.leasehold.structures.internal.turns.RootTurns;
 
 /// Keeps the [turns][RootTurns] of the handles that call an engine beside one-sided writers. One thread at a time uses it.
@@ -22,7 +23,7 @@ final class ResidentTurns {
     /// @throws Declined if it is another's turn at `key`
     void admit(long key, long handle) {
         if (turns.mustWait(key, handle, memory.word(address))) {
-            throw Declined.busy("a slower client has its turn");
+            throw Declined.busy(Precedence.REFUSAL);
         }
     }
 

@@ -15,7 +15,6 @@ import io.leasehold.structures.internal.memory.BulkChange;
 import io.leasehold.structures.internal.memory.Pool;
 import io.leasehold.structures.internal.memory.StaleAccess;
 import io.leasehold.structures.internal.retry.RetryBudget;
-import io.leasehold.structures.internal.turns.OneSidedTurns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -40,7 +39,7 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
 
     private final MapContext<K, V> context;
     private final Resizer resizer;
-    private final OneSidedTurns turns;
+    private final MapTurns turns;
     private final Pool<Run> idle = new Pool<>(POOLED_RUNS);
     private final Pool<RememberedGets<K, V>> idleGets = new Pool<>(POOLED_RUNS);
     private final Pool<ShortGet<K, V>> idleShortGets = new Pool<>(POOLED_RUNS);
@@ -48,7 +47,7 @@ public final class MapDriver<K, V> implements MapPath<K, V> {
     public MapDriver(MapContext<K, V> context, Resizer resizer) {
         this.context = context;
         this.resizer = resizer;
-        turns = new OneSidedTurns(context.memory(), context.root().turnAddress(), context.options().timeout());
+        turns = new MapTurns(context);
     }
 
     private Run borrow() {

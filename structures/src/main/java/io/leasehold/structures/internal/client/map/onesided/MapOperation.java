@@ -17,7 +17,6 @@ import io.leasehold.structures.internal.format.map.SubtableShape;
 import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.LittleEndian;
 import io.leasehold.structures.internal.protocol.map.Action;
-import io.leasehold.structures.internal.turns.OneSidedTurns;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +50,7 @@ final class MapOperation<K, V> {
     private static final int NONE = -1;
 
     private final MapContext<K, V> context;
-    private final OneSidedTurns turns;
+    private final MapTurns turns;
     private final OwnBlock<K, V> block;
     private final BucketPair pair;
     private final Candidates candidates;
@@ -93,7 +92,7 @@ final class MapOperation<K, V> {
     private int damages;
     private boolean hasEmptied;
 
-    MapOperation(MapContext<K, V> context, OneSidedTurns turns) {
+    MapOperation(MapContext<K, V> context, MapTurns turns) {
         this.context = context;
         this.turns = turns;
         block = new OwnBlock<>(context);
@@ -685,7 +684,7 @@ final class MapOperation<K, V> {
     /// @param all whether all steps of the doorbell were carried out
     private MapStep takeDecision(Access access, boolean all) {
         boolean hasWon = swap.take(access, all);
-        turns.note(hash, swap.expected(), hasWon);
+        turns.near(swap.slot()).note(hash, swap.expected(), hasWon);
         if (hasWon) {
             return won(access, swap.slot());
         }
