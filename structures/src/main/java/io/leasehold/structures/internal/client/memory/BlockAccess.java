@@ -1,6 +1,7 @@
 package io.leasehold.structures.internal.client.memory;
 
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.structures.internal.client.memory.ChunkLeases.Held;
@@ -83,7 +84,14 @@ final class BlockAccess implements Access {
 
     @Override
     public int write(HeapKind kind, long address, MemorySegment from) {
-        Held held = kind == HeapKind.INDEX ? null : findWritable(address, from.byteSize());
+        Held held;
+        try {
+            held = kind == HeapKind.INDEX ? null : findWritable(address, from.byteSize());
+        } catch (LeaseConflictException _) {
+            // The block's former lease has yet to end at the node.
+            kept.clear();
+            return leased.notAdded();
+        }
         if (kept.isEmpty()) {
             return held == null ? leased.write(kind, address, from) : leased.write(held, address, from);
         }

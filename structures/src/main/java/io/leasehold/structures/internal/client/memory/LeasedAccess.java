@@ -5,6 +5,7 @@ import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.Batch;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseExpiredException;
 import io.leasehold.lease.OutOfBoundsException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -117,7 +118,12 @@ final class LeasedAccess implements Access {
     @Override
     public int write(HeapKind kind, long address, MemorySegment from) {
         Lease own = memory.writeLease(kind, address, from.byteSize());
-        return write(own != null ? own : blockLease(address, from.byteSize()), address, from);
+        try {
+            return write(own != null ? own : blockLease(address, from.byteSize()), address, from);
+        } catch (LeaseConflictException _) {
+            // The extent's lease may outlast the request's patience at a node that was paused. The operation has a timeout of its own.
+            return notAdded();
+        }
     }
 
     /// Adds a WRITE of a block under a lease of its own.

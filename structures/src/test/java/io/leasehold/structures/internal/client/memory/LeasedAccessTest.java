@@ -1,17 +1,31 @@
 package io.leasehold.structures.internal.client.memory;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseMode;
+import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.MemoryNode;
 import io.leasehold.lease.NodeOptions;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.SessionOptions;
 import io.leasehold.structures.Protection;
+import io.leasehold.structures.internal.memory.Access;
 import io.leasehold.structures.internal.memory.StaleAccess;
+import io.leasehold.testkit.Await;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class LeasedAccessTest {
+    private static final Duration LONG = Duration.ofSeconds(30);
+
     /// Of several accesses that begin together, one may only say what the others rely on.
     @Test
     void anAccessWithoutSteps_doesNotBegin_whereWhatItReliesOnHasEnded() {
@@ -31,6 +45,35 @@ final class LeasedAccessTest {
             access.await();
             access.confirm();
             access.dispose();
+        }
+    }
+
+    /// After a pause of the node, a lease that has ended at the client may hold its range for longer than a request waits.
+    @ParameterizedTest
+    @EnumSource(names = {"STRUCTURE", "BLOCK"})
+    void aWriteStartsOver_whileAnEarlierLeaseHoldsItsBlock(Protection protection) {
+        Duration life = Duration.ofMillis(500);
+        LeaseTerms terms = new LeaseTerms(life, LONG, life, LONG, true);
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+                Session session = Session.connect(node.address(), SessionOptions.defaults());
+                LeasedMemory memory = Memories.open(session, "outlived", 64, protection, terms)) {
+            long address = memory.allocate(HeapKind.DATA, 64);
+            // It is granted when the block's first lease has ended.
+            try (Lease _ = memory.rootHeap().acquire(LeaseRequest.of(LeasedMemory.unpack(address), 64, Set.of(AccessRight.WRITE),
+                    LeaseMode.EXCLUSIVE, LONG).withPatience(LONG))) {
+                assertThat(isWritten(memory, address)).isFalse();
+            }
+            Await.until(LONG, "the block is written", () -> isWritten(memory, address));
+        }
+    }
+
+    private static boolean isWritten(LeasedMemory memory, long address) {
+        try (Access access = memory.access()) {
+            int position = access.write(HeapKind.DATA, address, MemorySegment.ofArray(new long[1]));
+            access.execute();
+            return access.executed(position);
+        } catch (StaleAccess _) {
+            return false;
         }
     }
 }
