@@ -25,8 +25,10 @@ final class ProposalTurnsTest {
     private final ProposalTurns turns = new ProposalTurns(clock::get, Runnable::run);
 
     private NodeAnswer swap(long session, long expected) {
-        return turns.propose(session, COUNTER, new Operation.CompareSwap(0, expected, expected + 1), () -> CompletableFuture
-                .completedFuture(new Response(1, new NodeAnswer.Value(counter.compareAndExchange(expected, expected + 1))))).join().answer();
+        return turns.propose(session, COUNTER, new Operation.CompareSwap(0, expected, expected + 1), () -> {
+            long found = counter.compareAndExchange(expected, expected + 1);
+            return CompletableFuture.completedFuture(new Response(1, new NodeAnswer.Value(found)));
+        }).join().answer();
     }
 
     @BeforeEach
