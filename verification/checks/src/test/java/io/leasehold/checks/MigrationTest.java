@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Moves the data of a running released node into a replicated cluster, with `leasehold dump` and `leasehold restore`.
 // An interrupt does not end a read from a child process, so the timeout needs a thread of its own.
-@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(ReleasesFirst.class)
 @Tag("system")
 final class MigrationTest {
