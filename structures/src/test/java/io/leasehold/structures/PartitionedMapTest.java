@@ -12,6 +12,7 @@ import com.google.common.primitives.Ints;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
+import io.leasehold.lease.NameEntry;
 import io.leasehold.lease.NoSuchNameException;
 import io.leasehold.lease.NodeRestartedException;
 import io.leasehold.lease.NodeUnavailableException;
@@ -20,6 +21,7 @@ import io.leasehold.lease.PolicyFile;
 import io.leasehold.lease.RemoteHeap;
 import io.leasehold.lease.Session;
 import io.leasehold.lease.internal.names.HeapSeal;
+import io.leasehold.lease.internal.names.ReservedNames;
 import io.leasehold.lease.internal.names.Roster;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
@@ -370,6 +372,32 @@ final class PartitionedMapTest {
             destroys.get();
         }
         assertThat(failures).noneMatch(AccessDeniedException.class::isInstance);
+    }
+
+    /// A destroy that overtakes a creator misses the root, and then meets a copy of the table that is still empty.
+    @Test
+    void aMapOfWhichOnlyUnfinishedCopiesAreThereCanBeDestroyed() {
+        cluster.start(0, 1, 2);
+        Leasehold client = cluster.client(0, 1, 2);
+        map(client).open().close();
+        List<Session> nodes = List.of(client.session().on(0), client.session().on(1), client.session().on(2));
+        String root = nodes.stream().flatMap(node -> node.names().stream()).map(NameEntry::name)
+                .filter(name -> name.startsWith("m@") && ReservedNames.isLikePart(name)).findAny().orElseThrow();
+        String copy = ReservedNames.piece(root, 0);
+        for (Session node : nodes) {
+            long bytes = node.openHeap(copy).rootBytes();
+            node.destroyHeap(copy);
+            if (node.names().stream().anyMatch(entry -> entry.name().equals(root))) {
+                node.destroyHeap(root);
+            }
+            node.openHeap(copy, bytes);
+        }
+
+        Leasehold operator = cluster.client(0, 1, 2);
+        assertThatThrownBy(() -> operator.destroyQueue("m")).hasMessage("'m' is a map, not a queue; nothing was destroyed");
+        operator.destroyMap("m");
+
+        assertThat(nodes).flatMap(Session::names).noneMatch(entry -> entry.name().startsWith(root));
     }
 
     /// Number 2 comes before a replaced node in the order of the roles, although no node has ever had it.

@@ -205,7 +205,10 @@ public record Heaps(Opener opener, @Nullable RemoteHeap found) {
     void destroy(HeapType type, String name) {
         Consumer<RemoteHeap> check = heap -> {
             MemorySegment header = header(heap);
-            String kind = typeOf(heap, header).map(HeapType::noun).orElse(firstWord(header) == 0 ? FOREIGN : type.noun());
+            // A destroy that overtakes a creator meets an empty copy of a map's table. Only a map's root may be of any length.
+            boolean isCopy = ReservedNames.ownerOf(heap.name()).isPresent();
+            Optional<HeapType> found = isCopy ? typeOf(header, Long.MAX_VALUE) : typeOf(heap, header);
+            String kind = found.map(HeapType::noun).orElse(firstWord(header) == 0 ? FOREIGN : type.noun());
             Description.of(type, name).requireKind(kind, "; nothing was destroyed");
         };
         opener.destroying(name, TimeLimit.DEFAULT, now -> {
@@ -267,8 +270,12 @@ public record Heaps(Opener opener, @Nullable RemoteHeap found) {
     }
 
     private Optional<HeapType> typeOf(RemoteHeap heap, MemorySegment header) {
+        return typeOf(header, heap.rootBytes() - trailerBytes());
+    }
+
+    private Optional<HeapType> typeOf(MemorySegment header, long rootBytes) {
         return opener.types().get().stream().filter(HeapType.class::isInstance).map(HeapType.class::cast)
-                .filter(type -> type.claims(header, heap.rootBytes() - trailerBytes())).findFirst();
+                .filter(type -> type.claims(header, rootBytes)).findFirst();
     }
 
     private static long firstWord(MemorySegment header) {
