@@ -24,7 +24,10 @@ final class MapTurns {
     void giveWay(long hash) {
         if (!context.memory().isSpread()) {
             ofRoot.giveWay(hash);
-        } else if (context.directory().find(hash) instanceof Directory.Entry entry) {
+            return;
+        }
+        Directory.Entry entry = context.directory().find(hash);
+        if (entry != null) {
             near(entry.subtable()).giveWay(hash);
         }
     }
