@@ -351,9 +351,12 @@ final class ClusterNames {
         for (long word : poll.words().stream().filter(isMeant::test).toList()) {
             Place place = new Place(Catalogue.node(word), ReservedNames.local(name, word));
             boolean isDestroyed = destroyIfReachable(kind, place.node, place.local, destroy);
-            for (Catalogue.Entry entry : kind.isSpread ? poll.all() : List.<Catalogue.Entry>of()) {
-                isDestroyed |= destroyIfReachable(kind, entry.registrar(), ReservedNames.piece(place.local, 0),
-                        isDestroyed ? kind.destroy : destroy);
+            if (kind.isSpread) {
+                String copy = ReservedNames.piece(place.local, 0);
+                List<Integer> registrars = poll.all().stream().map(Catalogue.Entry::registrar).toList();
+                for (int node : isDestroyed ? registrars : finishedFirst(registrars, copy)) {
+                    isDestroyed |= destroyIfReachable(kind, node, copy, isDestroyed ? kind.destroy : destroy);
+                }
             }
             sweepParts(kind, name, word);
             isFreed |= isDestroyed;
@@ -372,6 +375,19 @@ final class ClusterNames {
             throw noSuchName(kind, name);
         }
         return poll.words().stream().allMatch(isMeant::test);
+    }
+
+    /// The caller checks only the first copy that it destroys, and an unfinished one does not say what it belongs to.
+    private List<Integer> finishedFirst(List<Integer> registrars, String copy) {
+        Stream<Integer> finished = registrars.stream().filter(nodes::seemsWell).filter(node -> {
+            try {
+                return isFinished(parts.apply(node).openHeap(copy));
+            } catch (LeaseException _) {
+                // It is gone, or the attempt to destroy it meets the failure too.
+                return false;
+            }
+        });
+        return Stream.concat(finished.limit(1), registrars.stream()).distinct().toList();
     }
 
     /// A name must not stay bound to a node that has died, so only the failures of a node that still responds are thrown.

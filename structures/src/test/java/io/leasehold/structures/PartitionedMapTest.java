@@ -65,6 +65,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A map of an unreplicated cluster, whose nodes die, come and go.
 @Timeout(180)
@@ -381,23 +382,51 @@ final class PartitionedMapTest {
         Leasehold client = cluster.client(0, 1, 2);
         map(client).open().close();
         List<Session> nodes = List.of(client.session().on(0), client.session().on(1), client.session().on(2));
-        String root = nodes.stream().flatMap(node -> node.names().stream()).map(NameEntry::name)
-                .filter(name -> name.startsWith("m@") && ReservedNames.isLikePart(name)).findAny().orElseThrow();
-        String copy = ReservedNames.piece(root, 0);
-        for (Session node : nodes) {
-            long bytes = node.openHeap(copy).rootBytes();
-            node.destroyHeap(copy);
-            if (node.names().stream().anyMatch(entry -> entry.name().equals(root))) {
-                node.destroyHeap(root);
-            }
-            node.openHeap(copy, bytes);
-        }
+        String root = removeRoot(nodes);
+        nodes.forEach(node -> emptyCopy(node, root));
 
         Leasehold operator = cluster.client(0, 1, 2);
         assertThatThrownBy(() -> operator.destroyQueue("m")).hasMessage("'m' is a map, not a queue; nothing was destroyed");
         operator.destroyMap("m");
 
         assertThat(nodes).flatMap(Session::names).noneMatch(entry -> entry.name().startsWith(root));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void anUnfinishedCopyDoesNotMakeACachePassForAMap(int unfinished) {
+        cluster.start(0, 1, 2);
+        Leasehold client = cluster.client(0, 1, 2);
+        client.cache("m", Codec.INT, Codec.LONG).maximumSize(10_000).open().close();
+        List<Session> nodes = List.of(client.session().on(0), client.session().on(1), client.session().on(2));
+        String root = removeRoot(nodes);
+        emptyCopy(nodes.get(unfinished), root);
+
+        Leasehold operator = cluster.client(0, 1, 2);
+        assertThatThrownBy(() -> operator.destroyMap("m")).hasMessage("'m' is a cache, not a map; nothing was destroyed");
+        operator.destroyCache("m");
+
+        assertThat(nodes).flatMap(Session::names).noneMatch(entry -> entry.name().startsWith(root));
+    }
+
+    /// Returns the name that the root of "m" has had at its node.
+    private static String removeRoot(List<Session> nodes) {
+        for (Session node : nodes) {
+            for (NameEntry entry : node.names()) {
+                if (entry.name().startsWith("m@") && ReservedNames.isLikePart(entry.name())) {
+                    node.destroyHeap(entry.name());
+                    return entry.name();
+                }
+            }
+        }
+        throw new AssertionError("no node has the root");
+    }
+
+    private static void emptyCopy(Session node, String root) {
+        String copy = ReservedNames.piece(root, 0);
+        long bytes = node.openHeap(copy).rootBytes();
+        node.destroyHeap(copy);
+        node.openHeap(copy, bytes);
     }
 
     /// Number 2 comes before a replaced node in the order of the roles, although no node has ever had it.
