@@ -69,7 +69,9 @@ public final class RetryBudget {
     /// @throws LeaseConflictException after the timeout
     /// @throws OutcomeUnknownException instead, if it is the cause
     public void restart(RuntimeException cause) {
-        if (++retries <= FREE_RETRIES) {
+        // An attempt that has waited for a lease in vain was not cheap.
+        boolean isLate = cause.getCause() instanceof LeaseConflictException && deadline.isOver();
+        if (++retries <= FREE_RETRIES && !isLate) {
             return;
         }
         if (deadline.isOver()) {

@@ -55,6 +55,14 @@ final class RetryBudgetTest {
     }
 
     @Test
+    void aRestartThatHasWaitedForALeaseDoesNotOutliveTheTimeout() {
+        nanos.set(TIMEOUT.toNanos() + 1);
+        StaleAccess waited = new StaleAccess("the lease has ended", LeaseConflictException.of("another lease holds the block", null));
+
+        assertThatThrownBy(() -> budget.restart(waited)).isInstanceOf(LeaseConflictException.class).hasCause(waited);
+    }
+
+    @Test
     void theFifthRestartIsTheFirstToPause() {
         try (SimulatedMemory memory = SimulatedMemory.alone(64)) {
             RetryBudget budget = limit.budget(memory, "put");

@@ -87,10 +87,9 @@ final class BlockAccess implements Access {
         Held held;
         try {
             held = kind == HeapKind.INDEX ? null : findWritable(address, from.byteSize());
-        } catch (LeaseConflictException _) {
-            // The block's former lease has yet to end at the node.
+        } catch (LeaseConflictException e) {
             kept.clear();
-            return leased.notAdded();
+            return leased.notAdded(e);
         }
         if (kept.isEmpty()) {
             return held == null ? leased.write(kind, address, from) : leased.write(held, address, from);

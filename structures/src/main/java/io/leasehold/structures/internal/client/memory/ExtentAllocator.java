@@ -7,6 +7,7 @@ import io.leasehold.lease.Extent;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.HeapWriter;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.NodeUnavailableException;
@@ -128,11 +129,8 @@ final class ExtentAllocator {
             if (again != null) {
                 return again;
             }
-            if (next + size > end) {
+            while (next + size > end || (isLeased && !renew())) {
                 goOn(size);
-            }
-            if (isLeased) {
-                renew();
             }
             long offset = next;
             next += size;
@@ -312,17 +310,24 @@ final class ExtentAllocator {
 
     /// Makes sure that what is left of the extent is under a write lease. Only what is left: earlier blocks may have been
     /// retired, and must be free to go to somebody else.
-    private void renew() {
+    ///
+    /// @return `false` if the old lease outlasts the request's patience, as it may at a node that was paused
+    private boolean renew() {
         Writable[] before = written;
         Writable now = before[before.length - 1];
         if (now != lost && clock.getAsLong() - now.replaceNanos < 0) {
-            return;
+            return true;
         }
         // Nobody can be granted it exclusively a second time, so the old lease has to end first.
         Objects.requireNonNull(now.lease).close();
         Writable[] replaced = before.clone();
-        replaced[replaced.length - 1] = lease(rest()).getFirst();
+        try {
+            replaced[replaced.length - 1] = lease(rest()).getFirst();
+        } catch (LeaseConflictException _) {
+            return false;
+        }
         written = replaced;
+        return true;
     }
 
     /// Whether one write lease covers all of `[offset, offset + lengthBytes)`, if it lives.

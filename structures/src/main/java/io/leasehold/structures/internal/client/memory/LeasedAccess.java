@@ -43,6 +43,8 @@ final class LeasedAccess implements Access {
     private boolean tooYoung;
     /// Whether a step needed a lease that has ended.
     private boolean ended;
+    /// Why no lease could replace that one, if one was asked for.
+    private @Nullable LeaseConflictException conflict;
     /// Whether the steps were given to the batch's doorbell.
     private boolean posted;
     /// Whether something is relied on that no step passes.
@@ -120,9 +122,8 @@ final class LeasedAccess implements Access {
         Lease own = memory.writeLease(kind, address, from.byteSize());
         try {
             return write(own != null ? own : blockLease(address, from.byteSize()), address, from);
-        } catch (LeaseConflictException _) {
-            // The extent's lease may outlast the request's patience at a node that was paused. The operation has a timeout of its own.
-            return notAdded();
+        } catch (LeaseConflictException e) {
+            return notAdded(e);
         }
     }
 
@@ -182,6 +183,12 @@ final class LeasedAccess implements Access {
     int notAdded() {
         ended = true;
         return batch.size();
+    }
+
+    /// The extent's lease may outlast a request's patience at a node that was paused. The operation has a timeout of its own.
+    int notAdded(LeaseConflictException cause) {
+        conflict = cause;
+        return notAdded();
     }
 
     static long offsetIn(Lease lease, long address) {
@@ -294,7 +301,7 @@ final class LeasedAccess implements Access {
                 noteRestart();
                 throw new StaleAccess("a lease was granted after the operation began", null);
             }
-            throw stale(null);
+            throw stale(conflict);
         }
     }
 
@@ -404,6 +411,7 @@ final class LeasedAccess implements Access {
     /// @param last the number of the last lease granted when the access was borrowed
     void begin(long number, long last) {
         ended = false;
+        conflict = null;
         since = number;
         borrowed = last;
         tooYoung = false;

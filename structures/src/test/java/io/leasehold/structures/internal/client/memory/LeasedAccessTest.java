@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasehold.lease.AccessRight;
 import io.leasehold.lease.HeapKind;
 import io.leasehold.lease.Lease;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseMode;
 import io.leasehold.lease.LeaseRequest;
 import io.leasehold.lease.MemoryNode;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 final class LeasedAccessTest {
     private static final Duration LONG = Duration.ofSeconds(30);
+    private static final LeaseTerms BRIEF = new LeaseTerms(Duration.ofMillis(500), LONG, Duration.ofMillis(500), LONG, true);
 
     /// Of several accesses that begin together, one may only say what the others rely on.
     @Test
@@ -52,19 +54,36 @@ final class LeasedAccessTest {
     @ParameterizedTest
     @EnumSource(names = {"STRUCTURE", "BLOCK"})
     void aWriteStartsOver_whileAnEarlierLeaseHoldsItsBlock(Protection protection) {
-        Duration life = Duration.ofMillis(500);
-        LeaseTerms terms = new LeaseTerms(life, LONG, life, LONG, true);
         try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
                 Session session = Session.connect(node.address(), SessionOptions.defaults());
-                LeasedMemory memory = Memories.open(session, "outlived", 64, protection, terms)) {
+                LeasedMemory memory = Memories.open(session, "outlived", 64, protection, BRIEF)) {
             long address = memory.allocate(HeapKind.DATA, 64);
-            // It is granted when the block's first lease has ended.
-            try (Lease _ = memory.rootHeap().acquire(LeaseRequest.of(LeasedMemory.unpack(address), 64, Set.of(AccessRight.WRITE),
-                    LeaseMode.EXCLUSIVE, LONG).withPatience(LONG))) {
-                assertThat(isWritten(memory, address)).isFalse();
+            try (Lease _ = occupy(memory, address); Access access = memory.access()) {
+                access.write(HeapKind.DATA, address, MemorySegment.ofArray(new long[1]));
+                assertThatThrownBy(access::execute).isInstanceOf(StaleAccess.class).hasCauseInstanceOf(LeaseConflictException.class);
             }
             Await.until(LONG, "the block is written", () -> isWritten(memory, address));
         }
+    }
+
+    @Test
+    void aNewBlockLiesElsewhere_whileAnEarlierLeaseHoldsTheRestOfTheExtent() {
+        try (MemoryNode node = MemoryNode.start(NodeOptions.ofMemory(16 << 20));
+                Session session = Session.connect(node.address(), SessionOptions.defaults());
+                LeasedMemory memory = Memories.open(session, "outlived", 64, Protection.STRUCTURE, BRIEF)) {
+            long following = memory.allocate(HeapKind.DATA, 64) + 64;
+            try (Lease _ = occupy(memory, following)) {
+                long address = memory.allocate(HeapKind.DATA, 64);
+                assertThat(address).isNotEqualTo(following);
+                Await.until(LONG, "the block is written", () -> isWritten(memory, address));
+            }
+        }
+    }
+
+    /// The lease is granted when that of the block's extent has ended.
+    private static Lease occupy(LeasedMemory memory, long block) {
+        return memory.rootHeap().acquire(
+                LeaseRequest.of(LeasedMemory.unpack(block), 64, Set.of(AccessRight.WRITE), LeaseMode.EXCLUSIVE, LONG).withPatience(LONG));
     }
 
     private static boolean isWritten(LeasedMemory memory, long address) {
