@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Precedence {
     /// A caller whose attempts are farther apart gains nothing from a turn, and gets none.
     public static final long TURN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
-    /// What a node tells a writer that has to try again after a turn.
+    /// What a node tells a writer that has to try again after a turn. A client tells it from a suspension by this text.
     public static final String REFUSAL = "a slower client has its turn";
     /// Callers of like speed win by chance before they reach these two.
     static final int LOSSES = 4;

@@ -14,6 +14,7 @@ import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Rejections;
 import io.leasehold.structures.internal.retry.RetryDeadline;
 import io.leasehold.structures.internal.retry.Stake;
+import io.leasehold.structures.internal.turns.Precedence;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
@@ -70,6 +71,8 @@ final class LeaderSearch {
     private boolean isTentative;
     /// Why a leader has suspended the object, if one has. It explains a timeout better than the failure of another node does.
     private @Nullable String suspension;
+    /// The leader whose last answer was that it is another client's turn; -1 if there is none.
+    private int refuser = -1;
     private Future<Boolean> isGone = CompletableFuture.completedFuture(false);
 
     /// @param leader the node to ask first, or -1
@@ -125,6 +128,7 @@ final class LeaderSearch {
                 request = new Request(cluster, group, body, premise).encode();
             }
             int hint = -1;
+            refuser = refuser == node ? -1 : refuser;
             try {
                 int leader = asksFirst ? askForLeader() : node;
                 Response response = leader == node ? call(node, request, changes) : new Response(0, new NodeAnswer.NotLeader(leader));
@@ -136,6 +140,7 @@ final class LeaderSearch {
                         witness = node;
                     }
                     case NodeAnswer.Unsure _ -> isInDoubt = changes;
+                    case NodeAnswer.Suspended(boolean _, String reason) when reason.equals(Precedence.REFUSAL) -> refuser = node;
                     case NodeAnswer.Suspended(boolean isLogged, String reason) -> {
                         isInDoubt |= isLogged;
                         suspension = "node " + node + " has suspended it, because " + reason;
@@ -291,6 +296,9 @@ final class LeaderSearch {
     }
 
     private LeaseException giveUp() {
+        if (refuser >= 0) {
+            return isInDoubt ? inDoubt(Precedence.REFUSAL, null) : deadline.conflict(Precedence.REFUSAL, null);
+        }
         LeaseException denial = refusal(Rejections::isOfCredentials).orElse(null);
         if (denial != null) {
             return isInDoubt ? inDoubt("authentication has failed since: " + denial.getMessage(), denial) : deadline.lockedOut(denial);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.collect.Maps;
 import io.leasehold.lease.AccessDeniedException;
 import io.leasehold.lease.CapacityException;
+import io.leasehold.lease.LeaseConflictException;
 import io.leasehold.lease.LeaseException;
 import io.leasehold.lease.NodeUnavailableException;
 import io.leasehold.lease.OutcomeUnknownException;
@@ -20,6 +21,7 @@ import io.leasehold.structures.internal.replicated.protocol.Request;
 import io.leasehold.structures.internal.replicated.protocol.Response;
 import io.leasehold.structures.internal.retry.Pacing;
 import io.leasehold.structures.internal.retry.TimeLimit;
+import io.leasehold.structures.internal.turns.Precedence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +56,8 @@ final class LeaderSearchTest implements Pacing {
     private boolean holdsQuestions = true;
     private boolean losesQuestions;
     private int pauses;
+    /// Until then the leader refuses writes for another client's turn.
+    private long turnEndNanos;
 
     @Override
     public LongSupplier clock() {
@@ -106,6 +110,9 @@ final class LeaderSearchTest implements Pacing {
             throw NodeUnavailableException.of("it refuses",
                     CapacityException.of(Backpressure.describeTooLong(1 << 20, 4 << 20, 3 << 20)));
         }
+        if (node == leader && nowNanos < turnEndNanos) {
+            return new NodeAnswer.Suspended(false, Precedence.REFUSAL);
+        }
         if (nowNanos < electedNanos) {
             return new NodeAnswer.NotLeader(formerLeader);
         }
@@ -137,6 +144,31 @@ final class LeaderSearchTest implements Pacing {
     void theEndOfItsTimeoutDoesNotPutAWriteInDoubtThatAllNodesRefuse() {
         assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class);
         assertThat(Duration.ofNanos(nowNanos)).isBetween(TIMEOUT, TIMEOUT.plus(roundTrip));
+    }
+
+    @Test
+    void aWriteThatTurnsOfOthersKeepOutEndsInAConflict() {
+        leader = 0;
+        turnEndNanos = Long.MAX_VALUE;
+        assertThatThrownBy(() -> write(1)).isInstanceOf(LeaseConflictException.class).hasMessageContaining(Precedence.REFUSAL);
+    }
+
+    @Test
+    void aTurnIsNoOutageToACallerThatDoesNotWait() {
+        leader = 0;
+        waits = false;
+        roundTrip = Duration.ofMillis(50);
+        turnEndNanos = TIMEOUT.toNanos() / 2;
+        assertThat(write(1)).isEqualTo(new NodeAnswer.Value(0));
+    }
+
+    @Test
+    void aLeaderThatIsLostAfterATurnIsAnOutage() {
+        leader = 0;
+        roundTrip = Duration.ofMillis(1);
+        turnEndNanos = roundTrip.toNanos() + 1;
+        electedNanos = Long.MAX_VALUE;
+        assertThatThrownBy(() -> write(1)).isInstanceOf(NodeUnavailableException.class).hasMessageContaining("no node leads it");
     }
 
     @Test
