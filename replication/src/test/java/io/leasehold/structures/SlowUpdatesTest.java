@@ -5,13 +5,20 @@ import static io.leasehold.structures.AccessPath.ONE_SIDED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasehold.lease.AccessRight;
+import io.leasehold.lease.Lease;
+import io.leasehold.lease.RemoteHeap;
+import io.leasehold.lease.Session;
 import io.leasehold.rdma.Link;
 import io.leasehold.rig.TestCluster;
+import io.leasehold.structures.internal.format.map.MapRoot;
 import io.leasehold.testkit.Await;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -70,7 +77,11 @@ final class SlowUpdatesTest {
     }
 
     private static Cell cellOf(Map<String, Long> map) {
-        return function -> map.compute(KEY, (_, count) -> function.applyAsLong(count == null ? 0 : count));
+        return cellOf(map, KEY);
+    }
+
+    private static Cell cellOf(Map<String, Long> map, String key) {
+        return function -> map.compute(key, (_, count) -> function.applyAsLong(count == null ? 0 : count));
     }
 
     private static void assertSlowGetsThrough(Cell slow, Cell... rivals) {
@@ -124,6 +135,38 @@ final class SlowUpdatesTest {
         try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll()) {
             assertSlowGetsThrough(open(cluster.connect(), kind, slow), open(cluster.connect(), kind, quick),
                     open(cluster.connect(), kind, quick));
+        }
+    }
+
+    /// The root's node may be down while a write of the key can go on.
+    @Test
+    void itGetsATurnOnTheNodeOfItsKey() {
+        try (TestCluster cluster = TestCluster.inMemory(3).over(Link.TCP).startAll()) {
+            List<Leasehold> clients = Stream.generate(cluster::connect).limit(3).toList();
+            List<RemoteHashMap<String, Long>> maps = clients.stream().map(client -> client.map("spread", Codec.UTF_8, Codec.LONG)
+                    .unpartitioned().expectedSize(100_000).path(ONE_SIDED).timeout(TIMEOUT).open()).toList();
+            Session session = clients.getFirst().session();
+            RemoteHeap heap = session.openHeap("spread");
+            int home = heap.root().node();
+            String key = IntStream.range(0, 64).mapToObj(i -> KEY + i).filter(one -> {
+                maps.getFirst().put(one, 0L);
+                long before = session.on(home).roundTrips();
+                maps.getFirst().put(one, 0L);
+                return session.on(home).roundTrips() == before;
+            }).findFirst().orElseThrow();
+            Cell slow = function -> cellOf(maps.getFirst(), key).update(count -> {
+                assertThat(turnWordIn(heap)).isZero();
+                return function.applyAsLong(count);
+            });
+            assertSlowGetsThrough(slow, cellOf(maps.get(1), key), cellOf(maps.get(2), key));
+        }
+    }
+
+    private static long turnWordIn(RemoteHeap heap) {
+        try (Lease lease = heap.leaseChunk(heap.root(), Set.of(AccessRight.READ), TIMEOUT, TIMEOUT)) {
+            long[] word = new long[1];
+            lease.read(MapRoot.TURN_OFFSET, MemorySegment.ofArray(word));
+            return word[0];
         }
     }
 
