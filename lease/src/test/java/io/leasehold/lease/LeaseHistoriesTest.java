@@ -85,7 +85,7 @@ final class LeaseHistoriesTest {
 
     /// Clients read the cell under shared leases, and add to it under exclusive ones by reading and writing, which only the lease
     /// makes one step. Half of the leases are relinquished, the others expire.
-    private void share(LeaseMode modeOfWriters, int steps) throws InterruptedException {
+    private void share(int steps) throws InterruptedException {
         List<Session> open = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
             open.add(connect());
@@ -96,15 +96,20 @@ final class LeaseHistoriesTest {
             session.openOrCreate("cell", BYTES);
             for (int i = 0; i < steps; i++) {
                 boolean writes = random.nextBoolean();
-                LeaseRequest request = writes ? LeaseRequest.of(cell, BYTES, Set.of(AccessRight.values()), modeOfWriters, TERM)
+                LeaseRequest request = writes ? LeaseRequest.of(cell, BYTES, Set.of(AccessRight.values()), LeaseMode.EXCLUSIVE, TERM)
                         : LeaseRequest.read(cell, BYTES, TERM);
                 long asked = log.now();
-                Lease lease = session.acquire(request.withPatience(PATIENCE));
-                log.returned(Operation.Kind.ACQUIRE, "lease", writes ? 1 : 0, NONE, 1, asked);
+                Lease lease = acquire(session, request, log, writes, asked);
                 touch(lease, log, writes);
                 end(lease, log, writes, random.nextBoolean(), asked);
             }
         });
+    }
+
+    private static Lease acquire(Session session, LeaseRequest request, History.Log log, boolean writes, long asked) {
+        Lease lease = session.acquire(request.withPatience(PATIENCE));
+        log.returned(Operation.Kind.ACQUIRE, "lease", writes ? 1 : 0, NONE, 1, asked);
+        return lease;
     }
 
     private static void touch(Lease lease, History.Log log, boolean writes) {
@@ -142,18 +147,27 @@ final class LeaseHistoriesTest {
 
     @Test
     void exclusiveMeansExclusive() throws InterruptedException {
-        share(LeaseMode.EXCLUSIVE, 60);
+        share(60);
         check("lease", Specification.LEASE);
         check("cell", Specification.WORD);
         assertThat(history.operations()).filteredOn(operation -> operation.kind() == Operation.Kind.FETCH_AND_ADD).hasSizeGreaterThan(20);
     }
 
-    /// The histories tell: the same with writers who share.
+    /// The histories tell: the same with writers who share. Their leases are long, since short ones may never overlap on a busy core.
     @Test
-    void writersWhoShareAreFound() throws InterruptedException {
-        share(LeaseMode.UNCHECKED, 100);
-        assertThat(Linearizability.holds(history.operations().stream().filter(operation -> operation.object().equals("lease")).toList(),
-                Specification.LEASE)).as("seed %d", SEED).isFalse();
+    void writersWhoShareAreFound() {
+        List<Runnable> ends = new ArrayList<>();
+        for (int client = 0; client < 2; client++) {
+            Session session = connect();
+            LeaseRequest request = LeaseRequest.of(session.openOrCreate("cell", BYTES).address(), BYTES, Set.of(AccessRight.values()),
+                    LeaseMode.UNCHECKED, PATIENCE);
+            History.Log log = history.log(client);
+            long asked = log.now();
+            Lease lease = acquire(session, request, log, true, asked);
+            ends.add(() -> end(lease, log, true, true, asked));
+        }
+        ends.forEach(Runnable::run);
+        assertThat(Linearizability.holds(history.operations(), Specification.LEASE)).isFalse();
     }
 
     /// A lease word as its holder sees it: the node may move it to the next era at any time, and nobody can move it back.
